@@ -239,7 +239,7 @@ std::optional<Failure> Parser::EmptyValue() const {
       continue;
     }
     return Failure{errors::kBadUsage, flag + " has an empty value", "",
-                   "leave the flag out to use its default"};
+                   "omit the flag to use its default"};
   }
   return std::nullopt;
 }
@@ -306,7 +306,7 @@ std::optional<Failure> Parser::TakeProgram(std::vector<std::string>* program) co
   const auto dashes = std::find(sources_.args.begin(), sources_.args.end(), "--");
   if (dashes == sources_.args.end()) {
     return Failure{errors::kBadUsage, "there is no '--' before the command",
-                   "it separates the flags of the command from those of muster",
+                   "'--' separates Muster's flags from the command and its flags",
                    "muster run --service web:8080 -- ./server"};
   }
   program->assign(dashes + 1, sources_.args.end());
@@ -503,22 +503,23 @@ void HideRefusedArguments(const std::vector<std::string>& args, Failure* failure
 std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
   return {
       {"--agent", "URL",
-       "the agent to ask: the path of its socket, HOST:PORT or https://HOST:PORT; default: the "
-       "agent on this host",
+       "the agent to connect to: a socket path, HOST:PORT or https://HOST:PORT; default: the agent "
+       "on this host",
        &g->agent, Layers::kEnvironment},
-      {"--token-file", "FILE", "send the access token in this file to the agent", &g->token_file,
+      {"--token-file", "FILE", "authenticate with the access token in this file", &g->token_file,
        Layers::kEnvironment},
       {"-o,--output", "FORMAT",
        "table (default), wide, json, jsonl (one object per line), name, or address (of services)",
        FormatSetter(&g->output)},
-      {"--no-headers", "", "print only rows, without header and summary", &g->output.no_headers},
+      {"--no-headers", "", "print table rows without the header and summary",
+       &g->output.no_headers},
       {"--color", "WHEN", "auto (default: on a terminal, unless NO_COLOR is set), always or never",
        Choice<ColorMode>({{"auto", ColorMode::kAuto},
                           {"always", ColorMode::kAlways},
                           {"never", ColorMode::kNever}},
                          &g->output.color)},
       {"--timeout", "DURATION",
-       "how long the command may take; default: 10s, but 5s for the answers to 'query', and no "
+       "time limit for the command; default: 10s, but 5s for the responses to 'query', and no "
        "limit for --watch, 'events' and 'feed'",
        [g](const std::string& text) {
          std::optional<Duration> limit;
@@ -527,14 +528,14 @@ std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
          g->timeout_given = true;
          return problem;
        }},
-      {"-q,--quiet", "", "print nothing but errors on standard error", &g->output.quiet},
-      {"-v,--verbose", "", "print each request to the agent", &g->output.verbose},
+      {"-q,--quiet", "", "print only errors on standard error", &g->output.quiet},
+      {"-v,--verbose", "", "print each request that is sent to the agent", &g->output.verbose},
   };
 }
 
 std::vector<CommandDef> CommandDefs() {
   std::vector<CommandDef> all;
-  const char* topic = "See the cluster";
+  const char* topic = "Inspect the cluster";
   const auto add = [&](const char* page, std::vector<CommandDef> commands) {
     for (CommandDef& command : commands) {
       command.topic = topic;
@@ -544,34 +545,35 @@ std::vector<CommandDef> CommandDefs() {
   };
   add("commands.md", {MembersCommand(), MemberCommand(), StatusCommand(), WaitCommand()});
   add("monitoring.md", {PageCommand()});
-  topic = "Run the agent on this host";
+  topic = "Run and manage the local agent";
   add("configuration.md", {AgentCommand()});
   add("start.md", {JoinCommand()});
   add("configuration.md", {TagsSetCommand(), TagsRemoveCommand(), ReloadCommand()});
   add("upgrading.md", {RestartCommand()});
   add("operating.md", {AwayCommand(), LeaveCommand()});
-  topic = "Find the cause of a problem";
+  topic = "Troubleshooting";
   add("trouble.md",
       {DoctorCommand(), WhyCommand(), HistoryCommand(), PingCommand(), ReachabilityCommand()});
-  topic = "Services and load balancers";
-  add("services.md", {ServicesCommand(), RunProgramCommand(), MaintenanceCommand(),
-                      DeregisterCommand(), FeedCommand(), OwnerCommand()});
-  add("owners.md", {OwnersCommand()});
+  topic = "Service discovery and load balancers";
+  add("services.md",
+      {ServicesCommand(), RunProgramCommand(), MaintenanceCommand(), DeregisterCommand()});
+  add("load-balancers.md", {FeedCommand()});
+  add("owners.md", {OwnerCommand(), OwnersCommand()});
   topic = "Events";
   add("events.md", {EventsCommand(), SendCommand(), RetainedCommand(), CursorsListCommand(),
                     CursorsRemoveCommand()});
-  topic = "Ask the members";
+  topic = "Queries";
   add("queries.md", {QueryCommand()});
-  topic = "Clean up after hosts that are gone";
+  topic = "Remove decommissioned hosts";
   add("operating.md", {ForceLeaveCommand()});
   add("datastores.md", {PresenceListCommand(), PresencePurgeCommand()});
   topic = "Encryption keys";
   add("keys.md", {KeysListCommand(), KeysAddCommand(), KeysUseCommand(), KeysRemoveCommand(),
                   KeysRotateCommand(), KeysReplaceCommand(), KeygenCommand()});
-  topic = "Check and try settings";
+  topic = "Check and simulate settings";
   add("configuration.md", {ConfigCheckCommand(), ConfigShowCommand()});
   add("simulating.md", {ExplainCommand(), SimCommand()});
-  topic = "This program";
+  topic = "Shell completion, man pages and version";
   add("commands.md", {CompletionCommand(), ManCommand(), VersionCommand()});
   return all;
 }
@@ -588,8 +590,8 @@ Parsed ParseCommandLine(const Sources& sources) {
     settings->agent.reload = [sources, path]() -> absl::StatusOr<agent::Config> {
       // The agent's loop would wait for a writer.
       if (struct stat info{}; stat(path.c_str(), &info) == 0 && S_ISFIFO(info.st_mode)) {
-        return Error(errors::kBadPath, "cannot read the config file " + path +
-                                           " again: it is a pipe, not a regular file")
+        return Error(errors::kBadPath,
+                     "cannot reload the config file " + path + ": it is a pipe, not a regular file")
             .WithKind(errors::Kind::kInvalidArgument);
       }
       const Parsed again = ParseCommandLine(sources);

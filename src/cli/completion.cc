@@ -182,15 +182,16 @@ Outcome RunCompletion(Outside& outside, const CompletionOptions& options) {
 const CommandText kCompletionText = {"completion", "SHELL",
                                      "print the completion script for bash, zsh or fish",
                                      R"(  muster completion bash > /etc/bash_completion.d/muster
-  source <(muster completion bash)                  for this shell; zsh does the same
+  source <(muster completion bash)                  for the current shell; also works for zsh
   muster completion fish > ~/.config/fish/completions/muster.fish
 )",
-                                     R"(The Debian package installs it for all three shells.
+                                     R"(The Debian package installs completion for all three shells.
 
-It offers commands, flags and their values. If an agent answers within half a second, it also offers
-members, services, tags, cursors and retained events.
+The script completes commands, flags and their values. If an agent responds within half a second, it
+also completes members, services, tags, cursors and retained events.
 
-With '--' and the words of a command line, it prints the completions for the last word.
+If you pass '--' followed by the words of a command line, this command prints the completions for
+the last word.
 )"};
 
 }  // namespace

@@ -89,7 +89,7 @@ Result<std::string> CheckGiven(const AgentPlaces& places) {
     return "http://" + given;
   }
   if (path.empty()) {
-    return Failure{errors::kBadUsage, "this is not the address of an agent: '" + given + "'",
+    return Failure{errors::kBadUsage, "invalid agent address '" + given + "'",
                    "--agent and MUSTER_AGENT take the path of a socket, HOST:PORT or a URL",
                    "--agent /run/muster/agent.sock, or --agent 127.0.0.1:7980"};
   }
@@ -169,27 +169,26 @@ Result<std::string> FindAgent(const AgentPlaces& places) {
   const std::vector<std::string>& live = found.live;
   if (live.size() == 1) return live[0];
   if (live.size() > 1) {
-    return Failure{errors::kSeveralAgents, std::to_string(live.size()) + " agents run on this host",
-                   absl::StrJoin(live, ", "),
-                   "choose one with --agent " + live[0] + ", or set MUSTER_AGENT"};
+    return Failure{
+        errors::kSeveralAgents, std::to_string(live.size()) + " agents are running on this host",
+        absl::StrJoin(live, ", "), "choose one with --agent " + live[0] + ", or set MUSTER_AGENT"};
   }
   if (!found.closed.empty()) return ClosedAgent(found.closed);
   if (base.empty()) {
-    return NoAgent("cannot look for an agent of this user",
-                   "neither XDG_STATE_HOME nor HOME is set",
+    return NoAgent("cannot search for this user's agent", "neither XDG_STATE_HOME nor HOME is set",
                    "set HOME, or choose the agent with --agent PATH");
   }
   std::string services;
   for (const std::string& folder : places.service_bases) {
     if (folder == base) continue;
-    services += (services.empty() ? ", nor in " : " or ") + folder;
+    services += (services.empty() ? ", or in " : " or ") + folder;
   }
   std::string end = DescribeLastEnd(base);
   if (end.empty() && !places.service_bases.empty()) end = DescribeLastEnd(places.service_bases[0]);
   if (!end.empty()) services += "; " + end;
-  return NoAgent("no agent runs on this host",
-                 "nothing listens on " + base + std::string(kSocketName) + " or " + base + "/*" +
-                     std::string(kSocketName) + services,
+  return NoAgent("no agent is running on this host",
+                 "nothing is listening on " + base + std::string(kSocketName) + " or " + base +
+                     "/*" + std::string(kSocketName) + services,
                  "start one with '" + std::string(geteuid() == 0 ? "" : "sudo ") +
                      "systemctl start muster' or 'muster agent', or choose one with "
                      "--agent PATH");
@@ -203,20 +202,22 @@ Failure ClosedAgent(const std::string& path) {
   const bool admits_group = (info.st_mode & (is_socket ? S_IWGRP : S_IXGRP)) != 0;
   const std::string group = admits_group ? NameOfGroup(info.st_gid) : kUsualGroup;
   const std::string user = member::NameOfUser(geteuid());
-  const std::string where =
-      is_socket ? "the agent's socket " + closed : "an agent may run in " + closed + ", which";
-  Failure failure{errors::kSocketForbidden, "not permitted to talk to the agent", "",
+  const std::string where = is_socket
+                                ? "the agent's socket " + closed
+                                : "the directory " + closed + ", where an agent may be running";
+  Failure failure{errors::kSocketForbidden, "not permitted to connect to the agent", "",
                   kSameWithSudo};
   failure.root_may = true;
   failure.note = "to avoid sudo: ";
   if (!admits_group) {
-    failure.fact = where + " is open to the user " + member::NameOfUser(info.st_uid) + " only";
+    failure.fact = "only the user " + member::NameOfUser(info.st_uid) + " can access " + where;
     failure.note += "restart that agent with --socket-group " + group + ", and join that group";
   } else if (IsListed(geteuid(), info.st_gid)) {
-    failure.fact = where + " is open to the group " + group + "; you joined it after your login";
+    failure.fact = "the group " + group + " can access " + where +
+                   ", but you joined that group after you logged in";
     failure.note += "log in again, or run: newgrp " + group;
   } else {
-    failure.fact = where + " is open to the group " + group + " only";
+    failure.fact = "only the group " + group + " can access " + where;
     // Elsewhere, adduser cannot add to a group.
     const bool is_debian = access("/etc/adduser.conf", F_OK) == 0;
     failure.note += (is_debian ? "sudo adduser " + user + " " + group
@@ -239,7 +240,7 @@ Result<std::string> ReadToken(const std::string& path) {
   if (token->find_first_of(" \t") != token->npos) {
     return Failure{
         ExitCode::kError,
-        {errors::kBadTokenFile, what, "it must hold one token and nothing else", kRemedy}};
+        {errors::kBadTokenFile, what, "it must contain one token and nothing else", kRemedy}};
   }
   return std::string(*token);
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "src/agent/common/config.h"
+#include "src/base/manual_link.h"
 #include "src/base/strings.h"
 #include "src/base/system_error.h"
 #include "src/base/version.h"
@@ -23,16 +24,16 @@ namespace muster::cli {
 namespace {
 
 const CommandText kProgramText = {
-    "muster", "", "shows which hosts of a cluster are alive, which failed, and which left",
-    R"(  muster agent --join 10.0.0.7          run an agent, and join through any member
+    "muster", "", "cluster membership, failure detection and service discovery",
+    R"(  muster agent --join 10.0.0.7          run an agent and join a cluster through any member
   muster members                        list the members
   muster members --status failed        list only the members that failed
   muster wait --for 'count>=3'          wait until three members are alive
   muster history --since 1h             explain what happened in the last hour
   muster events -o jsonl                print changes as they happen, as JSON
   muster send cache.drop user:7         send an event to all members
-  muster query version                  ask all members, and group their answers
-  muster run --service web:80 -- ./web  run a program, and let all members find it
+  muster query version                  query all members and group their responses
+  muster run --service web:80 -- ./web  run a program and register it as a service
   muster sim --members 500 --loss 5%    simulate a cluster of this size and packet loss
 )",
     R"(Exit codes:
@@ -40,7 +41,6 @@ const CommandText kProgramText = {
   5 cannot reach the agent; 6 not permitted; 130 interrupted
 )"};
 
-constexpr char kManualFolder[] = "/usr/share/doc/muster/manual/";
 constexpr char kGlobalsPointer[] =
     "\nGlobal flags, such as --agent, -o and --timeout: see 'muster --help'.\n";
 
@@ -91,7 +91,7 @@ std::string FlagLines(const std::string& title, const std::vector<OptionDef>& op
 
 std::string GlobalLines(const std::vector<OptionDef>& globals) {
   return FlagLines("Global flags, before or after the command", globals) +
-         Line("--version", "print the version") + Line("-h, --help", "this help");
+         Line("--version", "print the version") + Line("-h, --help", "show this help");
 }
 
 std::string Details(const CommandText& text) {
@@ -209,18 +209,18 @@ Outcome RunMan(Outside& outside, const ManOptions& options) {
 }
 
 const CommandText kManText = {
-    "man", "[COMMAND]", "print the manual page of a command",
+    "man", "[COMMAND]", "print the man page of a command",
     R"(  muster man members | man -l -
   muster man --to /usr/local/share/man/man1    write the pages of all commands
 )",
     R"(The Debian package installs all pages: 'man muster', 'man muster-members'.
 )"};
 
-const CommandText kVersionText = {"version", "", "print the version of this program",
+const CommandText kVersionText = {"version", "", "print the version of this binary",
                                   R"(  muster version
   muster version -o json
 )",
-                                  R"('muster status' prints the version of the agent.
+                                  R"('muster status' prints the version of the running agent.
 )"};
 
 }  // namespace
@@ -277,11 +277,12 @@ std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& glo
 
 CommandDef ManCommand() {
   const auto values = std::make_shared<ManOptions>();
-  return {kManText,
-          values,
-          {{"COMMAND", "", "", &values->command},
-           {"--to", "DIR", "write the pages of all commands into this folder", &values->folder}},
-          RunMan};
+  return {
+      kManText,
+      values,
+      {{"COMMAND", "", "", &values->command},
+       {"--to", "DIR", "write the man pages of all commands to this directory", &values->folder}},
+      RunMan};
 }
 
 CommandDef VersionCommand() {

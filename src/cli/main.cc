@@ -215,7 +215,7 @@ Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   if (!client.ok()) {
     return Failure(ExitCode::kUsage,
                    Error::Of(client.status())
-                       .During("this is not the address of an agent: '" + *url + "'")
+                       .During("invalid agent address '" + *url + "'")
                        .OrTry("use --agent PATH, HOST:PORT or https://HOST:PORT"));
   }
   if (!global.token_file.empty()) {
@@ -296,13 +296,13 @@ ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   for (const std::string& flag : line.repeated) {
-    output.Talk("warning: " + flag + " is repeated; only its last value counts");
+    output.Talk("warning: " + flag + " is repeated; only its last value is used");
   }
   if (!line.command.keeps_signals) OnSignal(SIGINT, ExitAtInterrupt);
   if (line.command.keeps_signals && line.global.timeout_given) {
     output.Talk(
-        "warning: --timeout does not limit this command; to stop it after a time, begin the line "
-        "with: timeout SECONDS");
+        "warning: --timeout does not apply to this command; to limit its run time, prefix it with: "
+        "timeout SECONDS");
   }
   const bool shows = isatty(STDERR_FILENO) == 1 && !line.global.output.quiet;
   Outside outside{output, [&] { return ClientFor(line.global, &output); },

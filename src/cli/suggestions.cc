@@ -212,7 +212,7 @@ void Completer::AddCommands() {
     if (def.group() == named_) {
       Add(def.word(), def.text.summary);
     } else if (named_.empty()) {
-      Add(def.group(), "has commands of its own");
+      Add(def.group(), "has subcommands");
     }
   }
 }

@@ -42,28 +42,32 @@ Outcome RunAway(Context& context, const AwayOptions& options) {
 }
 
 const CommandText kAwayText = {
-    "away", "--for DURATION", "announce a planned absence, such as a reboot",
+    "away", "--for DURATION", "announce planned downtime, such as a reboot",
     R"(  muster away --for 5m && reboot
-  muster away --end                 cancel the absence
+  muster away --end                 cancel the downtime
 )",
-    R"(The other members show this one as 'away until 10:35', and none reports a failure. If it is
-not back by then, it is 'failed'. The absence ends at once when the agent starts again.
+    R"(The other members show this member as 'away until 10:35' and do not report a failure. If it
+has not returned by then, it is marked as 'failed'. The downtime ends as soon as the agent starts
+again, and can last at most 24 hours.
 
-The agent keeps running until you stop it. While it is away, it is not ready (/v1/health/ready), so
-that load balancers send it no new work. SIGTERM does not make it leave; 'muster leave' does.
-An absence lasts at most 24 hours.
+The agent keeps running until you stop it. While it is away, it reports that it is not ready
+(/v1/health/ready), so that load balancers send it no new work. SIGTERM does not make it leave the
+cluster, but 'muster leave' does.
+
+To drain this host's services until further notice, use 'muster maintenance --all' instead.
 )"};
 
 }  // namespace
 
 CommandDef AwayCommand() {
   const auto values = std::make_shared<AwayOptions>();
-  return {kAwayText,
-          values,
-          {{"--for", "DURATION", "how long, for example 5m; at most 24h", &values->length},
-           {"--end", "", "end the absence now", &values->end}},
-          RunAway,
-          CheckAway};
+  return {
+      kAwayText,
+      values,
+      {{"--for", "DURATION", "length of the downtime, such as 5m; at most 24h", &values->length},
+       {"--end", "", "end the downtime now", &values->end}},
+      RunAway,
+      CheckAway};
 }
 
 }  // namespace muster::cli

@@ -46,31 +46,31 @@ Outcome RunCursorsRemove(Context& context, const std::string& glob) {
     output.DataLine(Counted(std::ssize(answer->removed), "cursor") + " removed");
   });
   for (const std::string& name : answer->in_use) {
-    output.Talk("the cursor '" + TerminalSafe(name) + "' stays: it has a reader");
+    output.Talk("the cursor '" + TerminalSafe(name) + "' was not removed, because it is in use");
   }
   return ExitCode::kOk;
 }
 
 const CommandText kCursorsListText = {
-    "cursors list", "[NAME-GLOB]", "list the positions that this agent keeps for event readers",
+    "cursors list", "[NAME-GLOB]", "list the saved positions of event readers on this agent",
     R"(  muster cursors list
   muster cursors list 'job-*' -o name
 )",
-    R"('muster events --cursor NAME' creates a cursor. Each user event handler has one, too.
-  AFTER     the id of the last event that was confirmed
-  READERS   streams and handlers that use the cursor now
-  EXPIRES   time until the cursor is removed: 30 days after its last reader
-An agent keeps at most 1024 cursors.
+    R"('muster events --cursor NAME' creates a cursor. Each handler for user events also has one.
+  AFTER     the id of the last event that the reader confirmed
+  READERS   the number of streams and handlers that are using the cursor
+  EXPIRES   the time until the cursor is removed, which is 30 days after its last use
+An agent stores at most 1024 cursors.
 )"};
 
 const CommandText kCursorsRemoveText = {
-    "cursors remove", "NAME-GLOB", "remove cursors that have no reader",
+    "cursors remove", "NAME-GLOB", "remove cursors that are not in use",
     R"(  muster cursors remove cache
   muster cursors remove 'job-*'
 )",
-    R"(A reader that comes back under a removed name starts at the next event. A cursor that has a
-reader is not removed. If all matching cursors have one, the exit code is 1. If no cursor matches,
-it is 3.
+    R"(A reader that later uses the name of a removed cursor starts at the next event. A cursor that
+is in use is not removed. The exit code is 1 if all matching cursors are in use, and 3 if no cursor
+matches.
 )"};
 
 }  // namespace

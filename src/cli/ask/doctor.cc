@@ -68,18 +68,19 @@ Outcome RunDoctor(Context& context) {
 }
 
 const CommandText kDoctorText = {
-    "doctor", "", "check this host: network, clock, disk, datastore, services",
+    "doctor", "", "diagnose this host's network, clock, disk, datastore and services",
     R"(  muster doctor
   muster doctor -o json
   muster doctor && echo fine
 )",
     R"(The agent and up to five other members probe each other over UDP and TCP. If a check finds a
-problem, it suggests a remedy, and the exit code is 3. A service of this host that is down counts as
-a problem, and so does a lost zone. The likeliest cause comes first, and a problem that it explains
-is shown as a symptom.
+problem, the command suggests a fix and exits with code 3. A local service that is down counts as a
+problem, and so does the loss of a zone. The most likely cause is listed first, and problems that
+result from it are marked as symptoms.
 
-An agent with --dns also looks up the name of this host: on its own port, and the way programs do.
-If programs cannot resolve it, the remedy shows the config file for this host's resolver.
+If the agent runs with --dns, it also looks up this host's name, both on its own DNS port and
+through the system resolver. If the system resolver cannot resolve the name, the suggested fix
+includes a config file for that resolver.
 )"};
 
 }  // namespace

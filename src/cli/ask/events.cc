@@ -85,8 +85,8 @@ std::optional<Failure> EventReader::Read(Duration limit) {
   context_.transport.OnPause(nullptr);
   ConfirmPrinted();
   if (!continues || !failure || failure->exit != ExitCode::kNoMatch) return failure;
-  return Failure{errors::kEventsLost, "the agent is back, but without its events",
-                 "it does not have the event " + last_id_ + ": its data folder is new",
+  return Failure{errors::kEventsLost, "the agent has restarted without its stored events",
+                 "it does not have the event " + last_id_ + ", because its data directory is new",
                  "run this command again; the events in between are lost"};
 }
 
@@ -136,8 +136,9 @@ void EventReader::Greet(const api::EventAnswer& hello, std::string_view line) {
   const auto members = api::ReadAnswer<api::MembersAnswer>(line);
   if (members) output_.Warn(members->warning.value_or(""));
   if (!hello.new_cursor.value_or(false) || !last_id_.empty()) return;
-  output_.Talk("the cursor '" + TerminalSafe(options_.cursor) + "' is new: it begins with the " +
-               (options_.from_start ? "oldest event" : "next event"));
+  output_.Talk(
+      "the cursor '" + TerminalSafe(options_.cursor) + "' is new; " +
+      (options_.from_start ? "it starts at the oldest event" : "it starts at the next event"));
 }
 
 // The agent also sends 'hello', and says if events are lost. A command gets only what it asked for.
@@ -166,8 +167,8 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
   ShellCommand command{options_.exec, std::string(line) + "\n", context_.WithinDeadline(limit)};
   command.on_slow = [&] {
     output_.Talk("warning: the command for the event " + TerminalSafe(event.id) +
-                 " still runs after " + FormatSpan(command.slow) +
-                 ", and all later events wait: " + TerminalSafe(options_.exec) +
+                 " is still running after " + FormatSpan(command.slow) +
+                 ", which delays all later events: " + TerminalSafe(options_.exec) +
                  (options_.exec_timeout ? "" : "; --exec-timeout sets a limit"));
   };
   const std::optional<int> exit_code = context_.process.RunShell(command);
@@ -177,17 +178,16 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
     failure_->fact = "the command for the event " + event.id + " was killed";
     return false;
   }
-  failure_ =
-      Failure{errors::kCommandFailed,
-              exit_code ? "the command failed for the event " + event.id + " with exit code " +
-                              std::to_string(*exit_code)
-                        : "the command for the event " + event.id + " did not end within " +
-                              FormatSpan(limit) + " and was killed; --exec-timeout sets that limit",
-              EventLine(event, line),
-              exit_code == kNoSuchProgram ? kInstallProgram
-              : options_.cursor.empty()
-                  ? "use --cursor, so that the event is delivered again at the next start"
-                  : "correct the command, and start again: the event is delivered again"};
+  failure_ = Failure{
+      errors::kCommandFailed,
+      exit_code ? "the command failed for the event " + event.id + " with exit code " +
+                      std::to_string(*exit_code)
+                : "the command for the event " + event.id + " did not finish within " +
+                      FormatSpan(limit) + " and was killed; --exec-timeout sets that limit",
+      EventLine(event, line),
+      exit_code == kNoSuchProgram ? kInstallProgram
+      : options_.cursor.empty() ? "use --cursor, so that the event is redelivered at the next start"
+                                : "fix the command and start again; the event will be redelivered"};
   return false;
 }
 
@@ -206,7 +206,7 @@ bool EventReader::Confirm() {
 std::optional<Failure> CheckEvents(const EventsOptions& options) {
   if (!options.exec_timeout || !options.exec.empty()) return std::nullopt;
   return Failure{errors::kBadUsage, "--exec-timeout needs --exec",
-                 "it limits each run of a command",
+                 "it limits how long the command may run for each event",
                  "--timeout limits the time of 'muster events' itself"};
 }
 
@@ -220,8 +220,8 @@ std::optional<Failure> AwaitAgent(Context& context, TimePoint end, Failure failu
     if (!answer.failure().is_agent_gone) return std::nullopt;
     failure = answer.failure();
     if (std::exchange(has_told, true)) continue;
-    context.output.Talk("the agent is gone; waiting up to " + FormatSpan(kWaitForAgent) +
-                        " for it");
+    context.output.Talk("lost the connection to the agent; waiting up to " +
+                        FormatSpan(kWaitForAgent) + " for it to return");
   }
   failure.exit = ExitCode::kUnreachable;
   return failure;
@@ -269,26 +269,26 @@ std::string EventTypeLines() {
 }
 
 const std::string kEventsDetails =
-    "The first event is always 'hello'. It lists the current members. All types:" +
+    "The first event is always 'hello', which lists the current members. The event types are:" +
     EventTypeLines() + R"(
 The command runs until you interrupt it, or until --timeout. If the agent stops, the exit code is 5.
 A [[handler]] can also name the type 'query', which is not an event: see 'muster query --help'.
 
-User events are sent by 'muster send'. If this agent misses some for good, it reports a 'gap' with
-their numbers. In that case, discard any state that you derived from those events.
+User events are sent with 'muster send'. If this agent cannot recover events that it missed, it
+reports a 'gap' with their sequence numbers. Discard any state that depends on those events.
 
-A new reader starts at the next event. With --cursor, the agent remembers which events the reader
-has confirmed, even while it is away. Printing an event confirms it. With --exec, exit code 0 does.
-Any other exit code ends 'events' with exit code 1; the event is delivered again at the next start.
-So each event is delivered at least once. A cursor is removed after 30 days without a reader, or by
-'muster cursors remove'.
+A new reader starts at the next event. With --cursor, the agent records which events the reader has
+confirmed, so that the reader can resume later. An event is confirmed when it has been printed, or
+when the --exec command exits with code 0. If that command fails, 'events' exits with code 1, and
+the event is redelivered at the next start. Each event is therefore delivered at least once. A
+cursor is removed after 30 days without a reader, or by 'muster cursors remove'.
 
-With a cursor, 'events' continues if the agent restarts, or if it was killed and is back within
-30 s. No event is lost or repeated. If the agent is not back by then, or if it leaves, the exit code
-is 5.
+With a cursor, 'events' continues without losing or repeating events if the agent restarts, or if it
+is killed and returns within 30 s. If the agent does not return in time, or if it leaves the
+cluster, the exit code is 5.
 
-With --exec, one command runs at a time. After 30 s, a warning says which event it is holding up. If
-'events' exits, the command is stopped too, along with every process that it started.
+With --exec, one command runs at a time. If it runs for more than 30 s, a warning names its event.
+If 'events' exits, the command is stopped too, along with every process that it started.
 )";
 
 const CommandText kEventsText = {"events", "", "print member and user events as they happen",
@@ -316,11 +316,11 @@ CommandDef EventsCommand() {
             &values->since},
            {"--from-start", "", "start with the oldest event that the agent still has",
             &values->from_start},
-           {"--cursor", "NAME", "continue after the last event that was confirmed under this name",
+           {"--cursor", "NAME", "resume after the last event that was confirmed with this cursor",
             &values->cursor},
            {"--exec", "COMMAND",
-            "instead of printing: run this shell command for each event, with the event as JSON on "
-            "its standard input",
+            "run this shell command for each event instead of printing it; the command receives "
+            "the event as JSON on standard input",
             &values->exec},
            {"--exec-timeout", "DURATION",
             "kill a command that takes longer, and treat it as failed; default: no limit",

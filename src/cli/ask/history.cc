@@ -47,7 +47,7 @@ std::string ZoneSentence(const Incident& incident, bool all) {
   std::string text = incident.what;
   if (all) text += " (" + Names(incident.members, all) + ")";
   text += "; " + incident.why;
-  if (!incident.missing.empty()) text += "; not back: " + Names(incident.missing, all);
+  if (!incident.missing.empty()) text += "; not recovered: " + Names(incident.missing, all);
   return text;
 }
 
@@ -56,7 +56,7 @@ std::string Sentence(const Incident& incident, bool all) {
   if (incident.is_lost_zone) return ZoneSentence(incident, all);
   std::string text = Names(incident.members, all);
   if (!incident.what.empty()) text += (text.empty() ? "" : " ") + incident.what;
-  if (!incident.missing.empty()) text += "; not back: " + Names(incident.missing, all);
+  if (!incident.missing.empty()) text += "; not recovered: " + Names(incident.missing, all);
   if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + incident.why;
   return text;
 }
@@ -141,32 +141,33 @@ Outcome RunHistory(Context& context, const HistoryOptions& options) {
   if (!zones.ok()) return zones.failure();
   const std::vector<Incident> incidents = FindIncidents(*events, size, *zones);
   output.Data(RenderHistory(incidents, context.clock.UnixMicros(), output));
-  if (incidents.empty()) output.Talk("nothing happened in this period");
+  if (incidents.empty()) output.Talk("no incidents in this period");
   return ExitCode::kOk;
 }
 
 const CommandText kHistoryText = {
-    "history", "[NAME]", "show what happened: what failed, when, why, and who noticed",
+    "history", "[NAME]", "show past incidents: what failed, when, why, and who detected it",
     R"(  muster history                            the last week
   muster history --since 1h
-  muster history db-2                       only what happened to this member and its services
-  muster history web                        only what happened to this service
+  muster history db-2                       only this member and its services
+  muster history web                        only this service
   muster history --since 2026-12-22T18:00:00Z --until 2026-12-22T19:00:00Z -o json
 )",
-    R"(Each line is one incident. Members or programs that failed together share a line.
-  TIME         the first sign of it, in UTC
-  LASTED       until all of them were back
-  NOTICED BY   the member whose report decided it
+    R"(Each line is one incident. Members or service instances that failed together share a line.
+  TIME         when the first sign of the incident appeared, in UTC
+  LASTED       how long it took until all of them had recovered
+  NOTICED BY   the member whose report led to the status change
 
-The agent keeps the history on disk for a week, at most 10,000 changes. It shows what this agent
-saw. Other members may have seen something else, for example on the other side of a network
-partition. While the agent was not running, it saw nothing; the history says when that was.
+The agent keeps its history on disk for a week, up to 10,000 changes. The history shows only what
+this agent observed. Other members may have observed something else, for example on the other side
+of a network partition. Periods in which the agent was not running are listed as such, and contain
+no other incidents.
 
-If a member fails, all its services are down, too. They have no line of their own. A zone
-whose members all failed together is one line; -o wide names them.
+When a member fails, all of its services are down too, but they are not listed separately. If all
+members of a zone fail together, they share one line, and -o wide lists their names.
 
-With -o json and -o jsonl you get each individual change. 'muster events --since 1h' prints them,
-too, and then follows new events.
+-o json and -o jsonl print each individual change. 'muster events --since 1h' also prints the
+changes, and then follows new events.
 )"};
 
 }  // namespace
@@ -176,9 +177,9 @@ CommandDef HistoryCommand() {
   return {kHistoryText,
           values,
           {{"NAME", "", "", &values->name},
-           {"--since", "TIME", "only what happened since this time: 1h, or 2026-12-22T18:00:00Z",
+           {"--since", "TIME", "only incidents since this time: 1h, or 2026-12-22T18:00:00Z",
             &values->since},
-           {"--until", "TIME", "only what happened until this time", &values->until}},
+           {"--until", "TIME", "only incidents until this time", &values->until}},
           RunHistory};
 }
 

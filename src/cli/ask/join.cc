@@ -97,8 +97,8 @@ Result<std::vector<runtime::PeerTarget>> AskCommand(Context& context, const std:
   } else {
     printed.problem = {
         errors::kJoinCommandFailed,
-        "it did not end within " + FormatSpan(limit) + " and was killed",
-        "use a longer --timeout, or run the command by itself to see what it waits for"};
+        "it did not finish within " + FormatSpan(limit) + " and was killed",
+        "use a longer --timeout, or run the command manually to see what it is waiting for"};
   }
   if (printed.peers.empty()) {
     return Failure(ExitCode::kError, printed.problem.During("got no address from " + target->text));
@@ -128,8 +128,8 @@ Result<std::vector<std::string>> CollectAddresses(Context& context, const JoinOp
 Failure ExplainSilence(const Context& context, Failure failure) {
   if (failure.Is(errors::kAgentSilent) && context.timeout < Context::kUsualTimeout) {
     failure.remedy =
-        "a silent peer or name server takes up to 9 s: leave out --timeout, so that the agent can "
-        "say why";
+        "omit --timeout, so that the agent can report the cause; it waits up to 9 s for an "
+        "unresponsive peer or name server";
   }
   return failure;
 }
@@ -146,7 +146,9 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
   }
   auto answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, BodyOf(request));
   if (answer.ok() && answer->needs_restart.value_or(false)) {
-    context.output.Talk("the agent has the key now; restarting it, because it started without one");
+    context.output.Talk(
+        "the agent has saved the encryption key; restarting it, because it was started without "
+        "one");
     const auto restarted = RestartAgent(context);
     if (!restarted.ok()) return restarted.failure();
     answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, without_keys);
@@ -160,37 +162,40 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
   Failure failure(ExitCode::kError, ErrorOfResult(answer->results[0]).During(what));
   // The agent's remedy is for its own start, but it runs already.
   if (failure.Is(errors::kKeyMissing)) {
-    failure.remedy = "copy the cluster's key to this host, then: muster join " +
+    failure.remedy = "copy the cluster's encryption key to this host, then run: muster join " +
                      ShellWord(answer->results[0].address) + " --key-file FILE";
   }
   return failure;
 }
 
 const CommandText kJoinText = {
-    "join", "ADDR...", "join through these peers, while the agent is running",
+    "join", "ADDR...", "make the running agent join a cluster through these peers",
     R"(  muster join 10.0.0.7
   muster join 10.0.0.7:7946 db-1.example.net
   muster join 'exec:cat /etc/peers'                  join through the hosts that it prints
-  muster join 10.0.0.7 --key-file cluster.key        first give the key of that cluster to the agent
+  muster join 10.0.0.7 --key-file cluster.key        first install the cluster's encryption key
 )",
-    R"(Prints one line for each address. If none of them works, the exit code is 1.
+    R"(Prints one line for each address. If the agent cannot join through any of them, the exit code
+is 1.
 
-exec:COMMAND runs once, here and as you. The agent gets the first 64 addresses that it prints.
+exec:COMMAND runs once, on this host and as the current user. The first 64 addresses that it prints
+are passed to the agent.
 
-With --key-file, the agent saves the key in its own key file. If it started without a key, it
-restarts itself. Only the agent's user can do that, on the agent's host.
+With --key-file, the agent saves the encryption key in its own key file, and restarts itself if it
+was started without a key. This works only on the agent's host, and only for the agent's user.
 )"};
 
 }  // namespace
 
 CommandDef JoinCommand() {
   const auto values = std::make_shared<JoinOptions>();
-  return {kJoinText,
-          values,
-          {Required("ADDR", &values->addresses),
-           {"--key-file", "FILE", "the key of that cluster; the agent saves it, and then joins",
-            &values->key_file}},
-          RunJoin};
+  return {
+      kJoinText,
+      values,
+      {Required("ADDR", &values->addresses),
+       {"--key-file", "FILE", "the cluster's encryption key, which the agent saves before it joins",
+        &values->key_file}},
+      RunJoin};
 }
 
 }  // namespace muster::cli

@@ -57,16 +57,16 @@ std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
     if (member.keys.empty()) {
       table.AddRow({name,
                     "-",
-                    {member.encryption == "off" ? "no key" : "no answer (" + member.status + ")",
+                    {member.encryption == "off" ? "no key" : "no response (" + member.status + ")",
                      Paint::kWarning}});
     } else {
       table.AddRow({name, member.sends_with, absl::StrJoin(member.keys, " ")});
       ++answers;
     }
   }
-  std::string summary = absl::StrCat(answers, " of ", answer.members.size(), " members answered");
+  std::string summary = absl::StrCat(answers, " of ", answer.members.size(), " members responded");
   for (const std::string& point : answer.open.value_or(std::vector<std::string>())) {
-    summary += "\nopen: " + TerminalSafe(point);
+    summary += "\nwarning: " + TerminalSafe(point);
   }
   if (const std::string names = UnsavedNames(answer); !names.empty()) {
     absl::StrAppend(&summary, "\nnote: these members have their keys only in memory: ", names, "; ",
@@ -92,7 +92,8 @@ void WarnOfCutOff(Output& output, const api::KeysAnswer& answer) {
     if (member.keys.empty()) names += (names.empty() ? "" : ", ") + member.name;
   }
   if (names.empty()) return;
-  output.Talk("cut off until they get the key file of another member: " + TerminalSafe(names));
+  output.Talk("these members are locked out until they get another member's key file: " +
+              TerminalSafe(names));
 }
 
 void WarnOfLeft(Output& output, const api::KeysAnswer& answer) {
@@ -101,9 +102,10 @@ void WarnOfLeft(Output& output, const api::KeysAnswer& answer) {
   for (const api::MemberReference& member : *answer.left) {
     names += (names.empty() ? "" : ", ") + member.name;
   }
-  output.Talk("warning: members that left by themselves miss this change: " + TerminalSafe(names) +
-              "\n  A host also leaves when it reboots. With only old keys, it cannot join again." +
-              "\n  try: " + TerminalSafe(answer.left_hint.value_or("")));
+  output.Talk(
+      "warning: members that have left did not receive this change: " + TerminalSafe(names) +
+      "\n  A host also leaves when it reboots. It cannot rejoin if it has only old keys." +
+      "\n  try: " + TerminalSafe(answer.left_hint.value_or("")));
 }
 
 void WarnOfNextStarts(Output& output, const api::KeysAnswer& answer) {
@@ -111,8 +113,8 @@ void WarnOfNextStarts(Output& output, const api::KeysAnswer& answer) {
   const std::string names = UnsavedNames(answer);
   if (names.empty()) return;
   output.Talk("warning: these members have this change only in memory: " + names +
-              "\n  try: before they start again, put the key file of this agent into their 'key' "
-              "or 'key-secret'");
+              "\n  try: before they restart, copy the contents of this agent's key file to their "
+              "'key' or 'key-secret'");
 }
 
 Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string& done) {
@@ -127,8 +129,8 @@ Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string
   if (is_forced) WarnOfCutOff(context.output, *answer);
   WarnOfNextStarts(context.output, *answer);
   if (laggards.empty()) return ExitCode::kOk;
-  return Failure{errors::kKeysUnfinished, "some members have not done it", laggards,
-                 "fix them, and run the command again"};
+  return Failure{errors::kKeysUnfinished, "some members have not applied the key change", laggards,
+                 "fix these members, then run the command again"};
 }
 
 Result<std::string> ReadKeyInput(Context& context) {
@@ -136,7 +138,7 @@ Result<std::string> ReadKeyInput(Context& context) {
   if (bytes.size() > kKeyBytesMax) {
     return Failure{errors::kBadKey, "cannot read the key",
                    "standard input has more than " + std::to_string(kKeyBytesMax) + " bytes",
-                   "give only the key, as 'muster keygen' prints it"};
+                   "pass only the key, as 'muster keygen' prints it"};
   }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
   if (!text.ok())
@@ -153,20 +155,20 @@ std::string ReplacedText(const api::KeysAnswer& answer) {
     names += (names.empty() ? "" : ", ") + TerminalSafe(member.name);
   }
   return "done: only the key " + TerminalSafe(answer.key.value_or("")) + " works on " + inside +
-         "\n" + (outside.empty() ? "" : "cut off: " + outside + "\n") +
-         "If one of your hosts is not on the first line, run this command there, with --force.\n"
-         "Until then, the thief may control that host, and it later passes on the thief's events.\n"
-         "If that host runs 0.9.0 or older, it can let the thief back in: stop its agent, and\n"
-         "give it the key file of a member before it starts again.\n"
-         "What the thief has sent stays: look at 'muster retained' and 'muster history'.\n";
+         "\n" + (outside.empty() ? "" : "locked out: " + outside + "\n") +
+         "If one of your hosts is not on the first line, run this command there with --force.\n"
+         "Until then, the attacker may control that host, which later forwards their events.\n"
+         "If that host runs 0.9.0 or older, it can let the attacker back in. Stop its agent,\n"
+         "and give it a member's key file before you start it again.\n"
+         "Data that the attacker sent remains: review 'muster retained' and 'muster history'.\n";
 }
 
 // What holds after each gate.
 std::string GateText(int64_t gate, const std::string& key) {
   const std::string number = std::to_string(gate) + " of " + std::to_string(kGates) + ": ";
   if (gate == 1) return number + "all members have the key " + key;
-  if (gate == 2) return number + "all members send with the key " + key;
-  return number + "no member needs another key; the old ones are removed";
+  if (gate == 2) return number + "all members encrypt with the key " + key;
+  return number + "no member needs another key; the old keys have been removed";
 }
 
 Outcome RunKeysList(Context& context) {
@@ -183,8 +185,8 @@ Outcome RunKeysList(Context& context) {
 std::optional<Failure> CheckKeysAdd(const KeysOptions& options) {
   if (options.key.empty() || options.key == "-") return std::nullopt;
   // Other users of the host see arguments. This one can be a key, so the error does not quote it.
-  return Failure{errors::kBadUsage, "a key must not be an argument",
-                 "every user of this host can see the arguments of a program",
+  return Failure{errors::kBadUsage, "an encryption key must not be passed as an argument",
+                 "every user on this host can see the arguments of a process",
                  "muster keys add - < FILE"};
 }
 
@@ -200,7 +202,8 @@ Outcome RunKeysAdd(Context& context, const KeysOptions& options) {
 }
 
 Outcome RunKeysUse(Context& context, const KeysOptions& options) {
-  return ChangeKeys(context, {"use", options.key, options.force}, "all members send with the key ");
+  return ChangeKeys(context, {"use", options.key, options.force},
+                    "all members encrypt with the key ");
 }
 
 Outcome RunKeysRemove(Context& context, const KeysOptions& options) {
@@ -230,12 +233,12 @@ Outcome RunKeysRotate(Context& context, const KeysOptions& options) {
     }
     if (const std::string laggards = Laggards(*answer, options.force); !laggards.empty()) {
       return Failure{errors::kKeysUnfinished,
-                     "the rotation waits for members; all of them still understand each other",
-                     laggards, "fix them, and run 'muster keys rotate' again"};
+                     "the rotation is waiting for some members; all members can still communicate",
+                     laggards, "fix these members, then run 'muster keys rotate' again"};
     }
   }
-  return Failure{errors::kKeysUnfinished, "the rotation does not finish",
-                 "new members keep joining", "run 'muster keys rotate' again"};
+  return Failure{errors::kKeysUnfinished, "the rotation did not finish", "new members keep joining",
+                 "run 'muster keys rotate' again"};
 }
 
 std::optional<Failure> CheckKeysReplace(const KeysOptions& options) {
@@ -248,7 +251,7 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
   Output& output = context.output;
   // The agent refuses it over TCP, but the key would have travelled by then.
   if (!context.transport.url().starts_with("unix:")) {
-    return Failure{errors::kBadUsage, "the new key must not travel to another host", "",
+    return Failure{errors::kBadUsage, "the new key must not be sent over the network", "",
                    "run this command on the agent's host, with its unix socket"};
   }
   const Result<std::string> key = ReadKeyInput(context);
@@ -266,102 +269,109 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
   return Failure{errors::kLeakedKeyWorks,
                  "this agent has the new key, but the leaked key still works",
                  Laggards(*answer, false),
-                 "run this command on these hosts; if none of them is a running host of yours, add "
-                 "--force here"};
+                 "run this command on those hosts; if all of them are down or not yours, run it "
+                 "here with --force"};
 }
 
 OptionDef ForceOption(KeysOptions& values) {
-  return {"--force", "", "even if members are missing; they are cut off", &values.force};
+  return {"--force", "", "continue even if members are unreachable; they will be locked out",
+          &values.force};
 }
 
 const CommandText kKeygenText = {
-    "keygen", "", "print a new key for a cluster",
+    "keygen", "", "generate an encryption key for a cluster",
     R"(  muster keygen
   (umask 077; muster keygen > cluster.key)    write it to a file that nobody else can read
   muster agent --key-file cluster.key         on each host of a new cluster, with a copy of it
 )",
-    R"(All members of a cluster have the same key. Without it, nobody can read their traffic, join
-them, or forge a message. The agent refuses a key file that other users can read.
+    R"(All members of a cluster share the same encryption key. Without the key, nobody can read
+their traffic, join the cluster or forge a message. The agent rejects a key file that other users
+can read.
 
-In a running cluster, an agent that restarts with a key cannot reach those without one. So first
-restart each agent with --key-file FILE --encryption=accept. When all agents have the key, restart
-each with --key-file FILE --encryption=on. To change an existing key, use 'muster keys rotate'.
+An agent that requires encryption cannot communicate with agents that have no key, so enable
+encryption in a running cluster in two steps:
+  1. Restart each agent with --key-file FILE --encryption=accept.
+  2. When all agents have the key, restart each one with --key-file FILE --encryption=on.
+To change an existing key, use 'muster keys rotate'. The complete steps are in keys.md.
 )"};
 
-const CommandText kKeysListText = {"keys list", "", "show which keys each member has",
+const CommandText kKeysListText = {"keys list", "", "show which encryption keys each member has",
                                    R"(  muster keys list
   muster keys list -o json
 )",
-                                   R"(It shows the ids of keys, never the keys.
+                                   R"(The command shows key ids, never the keys themselves.
   SENDS WITH   the key that the member encrypts with
-  KEYS         all keys that it accepts
-If a member does not answer, its status is shown.
-Lines with 'open:' say what the keys do not protect yet.
+  KEYS         all keys that the member accepts
+If a member does not respond, its status is shown instead. Lines that begin with 'warning:'
+describe what encryption does not protect yet.
 )"};
 
 const CommandText kKeysAddText = {
-    "keys add", "[-]", "give another key to all members",
+    "keys add", "[-]", "install an additional encryption key on all members",
     R"(  muster keys add                   generate a new key, and print its id
   muster keys add - < new-key       add the key in this file, as 'muster keygen' prints it
 )",
-    R"(Members accept the key from now on, but do not send with it. For that, run 'muster keys use'.
-'muster keys rotate' does all steps for you.
+    R"(Members accept the new key immediately, but do not encrypt with it until you run
+'muster keys use'. 'muster keys rotate' performs all of these steps for you.
 
-Do not use this after a key has leaked: see 'muster keys replace'.
+If a key has leaked, use 'muster keys replace' instead of this command.
 )"};
 
 const CommandText kKeysUseText = {
-    "keys use", "KEY-ID", "make all members send with this key",
+    "keys use", "KEY-ID", "make all members encrypt with this key",
     R"(  muster keys use 5e6f7a8b
 )",
-    R"(This is refused if a member lacks the key, or if members are missing.
-With --force, missing members are cut off until they get the key file of another member.
+    R"(The command fails if a member does not have the key, or if members are unreachable. With
+--force, unreachable members are locked out until they get another member's key file.
 )"};
 
 const CommandText kKeysRemoveText = {
-    "keys remove", "KEY-ID", "remove a key from all members",
+    "keys remove", "KEY-ID", "remove an encryption key from all members",
     R"(  muster keys remove 1a2b3c4d
 )",
-    R"(This is refused if a member sends with the key, or if members are missing.
-With --force, missing members are cut off until they get the key file of another member.
+    R"(The command fails if a member still encrypts with the key, or if members are unreachable.
+With --force, unreachable members are locked out until they get another member's key file.
 )"};
 
-const CommandText kKeysRotateText = {"keys rotate", "", "replace the cluster key with a new one",
-                                     R"(  muster keys rotate
-  muster keys rotate --force    even if members are missing; they are cut off
+const CommandText kKeysRotateText = {
+    "keys rotate", "", "rotate the cluster's encryption key",
+    R"(  muster keys rotate
+  muster keys rotate --force    continue even if members are unreachable; they will be locked out
 )",
-                                     R"(A rotation generates a new key, and passes three gates:
-  1. All members have the new key.
-  2. All members send with it.
-  3. No member needs the old key, so it is removed.
-All members can talk to each other throughout. If a member cannot complete a step, the command names
-it and stops. Run it again, on any host, to continue.
+    R"(A rotation generates a new key and then performs three steps:
+  1. It installs the new key on all members.
+  2. It makes all members encrypt with the new key.
+  3. It removes the old key, which no member needs any longer.
+Members can communicate throughout the rotation. If a member cannot complete a step, the command
+names that member and stops. To resume, run the command again on any host.
 
-Failed members can come back with the old key. So the rotation does not begin while members are
-missing. Start them, or remove them with 'muster force-leave' if they are gone for good: a removed
-member cannot rejoin until it gets the new key file.
+The rotation does not start while members are unreachable, because a failed member can return with
+the old key. Start those members, or remove them with 'muster force-leave' if they are permanently
+gone. A removed member cannot rejoin until it gets the new key file.
 
-A member that left by itself does not stop the rotation, but it may only be rebooting. The command
-names it, and says how it gets the new key.
+A member that left gracefully does not block the rotation, but it may only be rebooting. The command
+names such members and explains how to give them the new key.
 
-Do not use this after a key has leaked: the thief can be a member, and would get the new key too.
-Use 'muster keys replace' instead.
+If a key has leaked, use 'muster keys replace' instead. The attacker may have joined the cluster,
+and would receive the new key from a rotation.
 )"};
 
 const CommandText kKeysReplaceText = {
-    "keys replace", "-", "lock out somebody who has the key",
+    "keys replace", "-", "replace a leaked encryption key",
     R"(  muster keys replace - < new.key            on each of your hosts
-  muster keys replace - --force < new.key    at the end, if only strangers and dead hosts are left
+  muster keys replace - --force < new.key    last, if only unknown or dead hosts remain
 )",
-    R"(Generate the key with 'muster keygen', and copy it to your hosts securely, for example with
-scp. It never travels between the agents.
+    R"(Generate the new key with 'muster keygen', and copy it to your hosts securely, for example
+with scp. The agents never send this key to each other.
 
-Each run lists the members that still need the key, and exits with 3. The run on the last host
-switches all members to the new key, removes all other keys, says 'done', and exits with 0.
+On each host, the command lists the members that still need the key and exits with code 3. On the
+last host, it switches all members to the new key, removes all other keys, prints 'done' and exits
+with code 0.
 
-A host that has run the command but misses the last step switches when it next hears from a member.
-Until then, the leaked key works on that host alone. An agent running 0.9.0 or older does not
-switch, and lets the thief back in: give it the key file of a member before it starts again.
+If a host has run the command but misses the final step, it switches keys when it next receives a
+message from a member. Until then, the leaked key still works on that host, but on no other. An
+agent that runs 0.9.0 or older does not switch, and lets the attacker back in. Give it a member's
+key file before you start it again.
 )"};
 
 }  // namespace

@@ -21,11 +21,12 @@ Outcome RunLeave(Context& context) {
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     // Only a few members are asked, however many there are.
-    context.output.DataLine(answer->asked == 0
-                                ? "left: there was no other live member to tell"
-                                : absl::StrCat("left: ", answer->confirmed, " of ", answer->asked,
-                                               " peers that were asked confirmed it",
-                                               answer->confirmed > 0 ? ", and pass it on" : ""));
+    context.output.DataLine(
+        answer->asked == 0
+            ? "left the cluster; there was no other live member to notify"
+            : absl::StrCat("left the cluster; ", answer->confirmed, " of ", answer->asked,
+                           " notified peers confirmed",
+                           answer->confirmed > 0 ? "; they will inform the others" : ""));
   });
   return ExitCode::kOk;
 }
@@ -36,9 +37,10 @@ Failure ExplainRefusal(Context& context, const ForceLeaveOptions& options, const
   const std::string command = absl::StrCat("muster force-leave ", options.prune ? "--prune " : "",
                                            options.evict ? "--evict " : "");
   const Result<MemberWord> word = ResolveMember(context, options.name, command);
-  Failure refusal = word.ok() ? Failure{errors::kNoSuchMember, "",
-                                        "the member there is " + word->name, command + word->key}
-                              : word.failure();
+  Failure refusal =
+      word.ok() ? Failure{errors::kNoSuchMember, "", "the member at that address is " + word->name,
+                          command + word->key}
+                : word.failure();
   if (word.ok() ? word->name == options.name : refusal.exit != ExitCode::kError) return failure;
   refusal.exit = failure.exit;
   refusal.what = "force-leave takes a name, not the address " + options.name;
@@ -68,12 +70,12 @@ Outcome RunForceLeave(Context& context, const ForceLeaveOptions& options) {
       output.DataLine(TerminalSafe(member.name + ": " + what + " (id " + member.id + ")"));
     };
     for (const auto& member : members) say(member, options.prune ? "removed" : "marked as left");
-    if (answer.stays) say(*answer.stays, "the live member of this name stays");
+    if (answer.stays) say(*answer.stays, "the live member with this name is not affected");
   });
   return ExitCode::kOk;
 }
 
-const CommandText kLeaveText = {"leave", "", "make the agent leave the cluster and stop",
+const CommandText kLeaveText = {"leave", "", "leave the cluster and shut down the agent gracefully",
                                 R"(  muster leave
   muster leave --agent /var/lib/muster/127.0.0.2_7946/agent.sock
 )",
@@ -84,11 +86,11 @@ const CommandText kForceLeaveText = {
     "force-leave", "NAME", "mark failed members as left",
     R"(  muster force-leave web-9              mark it as left
   muster force-leave web-9 --prune      also remove it from the list
-  muster force-leave 'ci-*' --prune     all that match, and have failed or left
+  muster force-leave 'ci-*' --prune     all matching members that have failed or left
 )",
-    R"(A name selects the dead members that have it, and a pattern never matches a live one. If only
-a live member has the name, the command is refused without --evict (exit code 1). If nothing
-matches, the exit code is 3.
+    R"(A name selects all members with that name that have failed or left. A pattern never matches a
+live member. If only a live member has the name, the command fails with exit code 1 unless you pass
+--evict. If nothing matches, the exit code is 3.
 )"};
 
 }  // namespace
@@ -101,7 +103,8 @@ CommandDef ForceLeaveCommand() {
           values,
           {Required("NAME", &values->name),
            {"--prune", "", "also remove it from the list", &values->prune},
-           {"--evict", "", "even if it is alive: its agent stops, but can be started again",
+           {"--evict", "",
+            "remove the member even if it is alive; its agent stops, but can be started again",
             &values->evict}},
           RunForceLeave};
 }

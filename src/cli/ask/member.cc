@@ -62,8 +62,8 @@ const CommandText kMemberText = {
   muster member 0f3a5c77e1d24b6f8a90b1c2d3e4f506    find it by its host id
   muster member web-1 -o json
 )",
-    R"(If no member has this name or address, the exit code is 3. If several members have it, the
-exit code is 1, and the error lists them.
+    R"(If no member has this name or address, the exit code is 3. If several members match, the
+error lists them and the exit code is 1.
 )"};
 
 }  // namespace

@@ -209,8 +209,8 @@ void NoteWhoIsUp(Output& output, const Members& members) {
   const auto up = std::count_if(members.members.begin(), members.members.end(),
                                 [](const Member& member) { return IsUp(member.status); });
   if (up == std::ssize(members.members)) return;
-  output.Talk("note: only " + std::to_string(up) + " of them " + (up == 1 ? "is" : "are") +
-              " up; to count as 'muster wait' does, add --status alive,suspect");
+  output.Talk("note: this count includes members that are not up (" + std::to_string(up) +
+              " up); to count as 'muster wait' does, add --status alive,suspect");
 }
 
 std::optional<Failure> CheckMembers(const MembersOptions& options) {
@@ -256,13 +256,13 @@ const CommandText kMembersText = {"members", "[NAME-GLOB]", "list the members an
   muster members --status alive --expect 5   exit code 3 unless exactly five members are alive
   muster members --watch                     keep the list on the screen
 )",
-                                  R"(Members that failed or left stay in the list for 24 hours.
+                                  R"(Members that have failed or left stay in the list for 24 hours.
 
---watch runs until you interrupt it, or until --timeout (exit code 4). On a terminal it redraws the
-table every second, failed members first, and truncates it to fit the window. Elsewhere it first
-prints all members. At each change it then prints:
-  -o table, wide   the whole table
-  -o json          the whole list
+--watch runs until you interrupt it, or until --timeout (exit code 4). On a terminal, it redraws the
+table every second with failed members first, and truncates the table to fit the window. Otherwise
+it prints all members once, and then prints the following at each change:
+  -o table, wide   the complete table
+  -o json          the complete list
   -o jsonl         the members that changed; a member that was removed has "gone": true
   -o name          the names of the members that changed
 )"};

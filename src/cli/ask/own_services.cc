@@ -28,7 +28,8 @@ Failure WithServiceRemedy(Failure failure) {
 
 OptionDef ServiceAddressOption(std::string* address) {
   return {"--address", "IP",
-          "the service's own address, if this host has the name and port several times", address};
+          "the instance's own IP address, if several local instances have the same name and port",
+          address};
 }
 
 struct DeregisterOptions {
@@ -48,10 +49,10 @@ Outcome RunDeregister(Context& context, const DeregisterOptions& options) {
 }
 
 const CommandText kDeregisterText = {
-    "deregister", "NAME:PORT", "remove a service of this host that was registered through the API",
+    "deregister", "NAME:PORT", "remove a local service that was registered through the API",
     "  muster deregister web:8080\n",
-    R"(If this host has no such service, the exit code is 3. A service from the config file, or of a
-program that is still running, is not removed. The exit code is then 1.
+    R"(If this host has no such service, the exit code is 3. You cannot remove a service that is
+defined in the config file, or one whose program is still running; the exit code is then 1.
 )"};
 
 struct MaintenanceOptions {
@@ -65,15 +66,15 @@ struct MaintenanceOptions {
 std::optional<Failure> CheckMaintenance(const MaintenanceOptions& options) {
   if (options.all && !(options.service.empty() && options.address.empty())) {
     return Failure{errors::kBadUsage, "--all cannot be used with a service or an address", "",
-                   "leave out --all, or the service and --address"};
+                   "omit --all, or omit the service and --address"};
   }
   if (!options.all && options.service.empty()) {
-    return Failure{errors::kBadUsage, "the service is missing", "",
-                   "name a service of this host, such as web or web:8080, or use --all"};
+    return Failure{errors::kBadUsage, "no service was given", "",
+                   "name a local service, such as web or web:8080, or use --all"};
   }
   if (!options.end || options.reason.empty()) return std::nullopt;
   return Failure{errors::kBadUsage, "--end and --reason cannot be used together", "",
-                 "leave out --reason"};
+                 "omit --reason"};
 }
 
 std::string NameAndPort(const api::ServiceAnswer& service) {
@@ -88,7 +89,7 @@ std::string WarningOfLastInstance(const api::ServiceAnswer& drained,
     return absl::StrCat("warning: no other instance of ", drained.service,
                         " is up, so DNS and load balancers either keep sending requests to ",
                         drained.address,
-                        " or have no server; start another instance before you stop this one");
+                        " or have no backend; start another instance before you stop this one");
   }
   std::vector<std::string> tags;
   for (const auto& tag : drained.tags) {
@@ -98,7 +99,8 @@ std::string WarningOfLastInstance(const api::ServiceAnswer& drained,
   if (tags.empty()) return "";
   return absl::StrCat(
       "note: no other instance of ", drained.service, " with the tag ", absl::StrJoin(tags, " or "),
-      " is up, so load balancers that select by it can keep sending requests to ", drained.address);
+      " is up, so load balancers that select by that tag can keep sending requests to ",
+      drained.address);
 }
 
 void WarnIfLastInstance(Context& context, const api::ServiceAnswer& drained) {
@@ -113,7 +115,7 @@ void WarnIfLastInstance(Context& context, const api::ServiceAnswer& drained) {
     const api::ServiceAnswer& kept = up->kept->front();
     warning = absl::StrCat("warning: requests for ", drained.service, " can now go to ",
                            kept.address, " without a health check, because its member ",
-                           kept.member.name, " is missing");
+                           kept.member.name, " is unreachable");
   } else {
     warning = WarningOfLastInstance(drained, up->services);
   }
@@ -131,8 +133,8 @@ Outcome RunMaintenanceOfAll(Context& context, const MaintenanceOptions& options)
   const auto answer = SendMaintenance<api::OwnServicesAnswer>(context, options, "/v1/maintenance");
   if (!answer.ok()) return answer.failure();
   PrintList(context.output, answer->body, answer->services, &api::ServiceAnswer::service, [&] {
-    context.output.DataLine(options.end ? "the maintenance of all services has ended"
-                                        : "all services of this host are in maintenance");
+    context.output.DataLine(options.end ? "host-wide maintenance has ended"
+                                        : "all services on this host are in maintenance");
     for (const api::ServiceAnswer& each : answer->services) {
       context.output.DataLine(TerminalSafe(absl::StrCat(
           NameAndPort(each), " is ", each.status, each.reason.empty() ? "" : ", ", each.reason)));
@@ -155,40 +157,43 @@ Outcome RunMaintenance(Context& context, const MaintenanceOptions& options) {
     const bool has_port = options.service.find(':') != std::string::npos;
     if (failure.Is(errors::kAmbiguousService) && !has_port) {
       failure.exit = ExitCode::kUsage;
-      failure.remedy = "name one of them as NAME:PORT, with --address IP if it has its own";
+      failure.remedy = "name one of them as NAME:PORT, with --address IP if it has its own address";
     } else if (failure.Is(errors::kBadParameter) && !has_port && failure.remedy.empty()) {
-      failure.remedy = "add the port; the name alone needs an agent of Muster 0.12.0 or later";
+      failure.remedy = "add the port; agents older than Muster 0.12.0 do not accept the name alone";
     }
     return failure;
   }
   PrintAnswer(context.output, answer->body, answer->service, [&] {
-    context.output.DataLine(TerminalSafe(NameAndPort(*answer) + (options.end ? " is not" : " is") +
-                                         " in maintenance; it is " + answer->status));
+    context.output.DataLine(TerminalSafe(
+        NameAndPort(*answer) + (options.end ? " is not in maintenance" : " is in maintenance") +
+        "; it is " + answer->status));
   });
   if (!options.end) {
     WarnIfLastInstance(context, *answer);
   } else if (answer->reason.starts_with(api::kAllInMaintenance)) {
     context.output.Talk(
-        "warning: all services of this host are still in maintenance; to end that, run: muster "
+        "warning: all services on this host are still in maintenance; to end that, run: muster "
         "maintenance --all --end");
   }
   return ExitCode::kOk;
 }
 
 const CommandText kMaintenanceText = {
-    "maintenance", "NAME[:PORT] | --all", "take services of this host out, or put them back",
+    "maintenance", "NAME[:PORT] | --all",
+    "drain local services for maintenance, or return them to service",
     R"(  muster maintenance web:8080 --reason 'new disk'
   muster maintenance web --end              the name is enough if it is unambiguous
   muster maintenance --all --reason reboot
 )",
-    R"(The service is 'draining' whenever it would be 'up', so it gets no new clients. That
-lasts until --end, also if its program, the agent or the host restarts. If no other instance is up,
-DNS and load balancers keep this one, and the command warns.
+    R"(A service in maintenance has the status 'draining' instead of 'up', so it receives no new
+clients. Maintenance lasts until you run the command with --end, even if the service, the agent or
+the host restarts. If no other instance is up, DNS and load balancers keep using this one, and the
+command prints a warning.
 
---all also covers services that are registered later. The member stays alive and ready. After
---all --end, services that have their own maintenance stay out.
+--all also applies to services that are registered later. The member itself stays alive and ready.
+After --all --end, services that were put into maintenance individually remain in maintenance.
 
-For --all, and for a [[service]] of a config file, you need the right 'operate'.
+You need the 'operate' permission for --all, and for a [[service]] that is defined in a config file.
 )"};
 
 }  // namespace
@@ -203,15 +208,17 @@ CommandDef DeregisterCommand() {
 
 CommandDef MaintenanceCommand() {
   const auto values = std::make_shared<MaintenanceOptions>();
-  return {kMaintenanceText,
-          values,
-          {{"NAME:PORT", "", "", &values->service},
-           {"--all", "", "all services of this host, until --all --end", &values->all},
-           {"--reason", "TEXT", "all members show it; at most 80 bytes", &values->reason},
-           {"--end", "", "put the service back", &values->end},
-           ServiceAddressOption(&values->address)},
-          RunMaintenance,
-          CheckMaintenance};
+  return {
+      kMaintenanceText,
+      values,
+      {{"NAME:PORT", "", "", &values->service},
+       {"--all", "", "drain all services on this host, until you run --all --end", &values->all},
+       {"--reason", "TEXT", "the reason, which all members display; at most 80 bytes",
+        &values->reason},
+       {"--end", "", "end the maintenance", &values->end},
+       ServiceAddressOption(&values->address)},
+      RunMaintenance,
+      CheckMaintenance};
 }
 
 }  // namespace muster::cli

@@ -27,10 +27,11 @@ std::string Certainty(const api::OwnerAnswer& owner) {
       owner.hears_nobody.value_or(false)
           ? kHearsNobody
           : std::to_string(owner.agreeing) + " of " + std::to_string(owner.peers) + " peers agree";
-  return agreement + "; the " + std::to_string(owner.candidates) +
-         (owner.candidates == 1 ? " candidate has" : " candidates have") + " not changed for " +
+  return agreement + "; " + Counted(owner.candidates, "candidate") + ", unchanged for " +
          FormatAge(Duration::Millis(owner.settled_ms)) +
-         (owner.near.value_or(true) ? "" : "; they are from all zones, because too few are near");
+         (owner.near.value_or(true)
+              ? ""
+              : "; all zones are used, because too few candidates are in this zone");
 }
 
 Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duration settled) {
@@ -51,7 +52,7 @@ Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duratio
         return Duration::Millis(owner->settled_ms) >= settled ? "" : Certainty(*owner);
       },
       {errors::kTimedOut, "the candidates have not settled within " + FormatSpan(limit), "",
-       "use a longer --timeout, or look at 'muster status'"});
+       "use a longer --timeout, or check 'muster status'"});
   return status.ok() ? owner : status.failure();
 }
 
@@ -64,9 +65,9 @@ Outcome RunOwner(Context& context, const OwnerOptions& options) {
                                               : Ask<api::OwnerAnswer>(context, "GET", path);
   if (!owner.ok()) return owner.failure();
   if (!owner->member) {
-    return Failure{errors::kNotAsExpected, "nobody can own '" + options.key + "'",
+    return Failure{errors::kNotAsExpected, "there is no owner for '" + options.key + "'",
                    options.service.empty() ? "no member matches"
-                                           : "no service '" + options.service + "' is up",
+                                           : "no instance of '" + options.service + "' is up",
                    options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
   }
   if (output.addresses()) {
@@ -81,22 +82,24 @@ Outcome RunOwner(Context& context, const OwnerOptions& options) {
 }
 
 const CommandText kOwnerText = {
-    "owner", "KEY", "name the one member that owns a key",
+    "owner", "KEY", "select one member as the owner of a job or shard key",
     R"shell(  muster owner nightly-backup
   [ "$(muster owner nightly-backup --settled 5s)" = "$(hostname)" ] && ./backup
-  muster owner user:7 --service cache -o address    the one 'cache' for this user
+  muster owner user:7 --service cache -o address    the 'cache' instance for this user
   muster owner compaction --tag role=db
   muster owner cache-warmer --near                  one owner in each zone
 )shell",
-    R"(Every member gives the same answer, as soon as all have the same list. Each member owns about
-as many keys as any other. If a member leaves or fails, only its own keys get new owners.
+    R"(All members select the same owner once they have the same member list. Shard keys are
+distributed evenly among the members. If a member leaves or fails, only its own keys move to new
+owners.
 
-This is a hint, not a lock. A key can have two owners for as long as two agents show different
-lists, for example during a network partition. --settled does not prevent that. So use it to spread
-work, and only where it does no harm if something is done twice.
+The result is a hint, not a lock. A key can have two owners while two agents have different lists,
+for example during a network partition, and --settled does not prevent this. Use it only to
+distribute work that can safely be done twice.
 
-The command also says how many peers agree, and how long the list has been the same. With --settled
-it waits for that (exit code 4 at --timeout). If there is no owner, the exit code is 3.
+The command also reports how many peers agree, and how long the list has been unchanged. With
+--settled, it waits until the list is stable, or exits with code 4 at --timeout. If there is no
+owner, the exit code is 3.
 )"};
 
 }  // namespace
@@ -109,7 +112,7 @@ CommandDef OwnerCommand() {
       {Required("KEY", &values->key),
        {"--service", "NAME", "choose among the members where this service is up", &values->service},
        {"--tag", "K=REGEX",
-        "choose only members, or services, whose tag K fully matches REGEX; if repeated, all must "
+        "only members or service instances whose tag K fully matches REGEX; if repeated, all must "
         "match",
         &values->tags},
        {"--settled", "DURATION",

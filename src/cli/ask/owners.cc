@@ -30,8 +30,8 @@ Outcome RunOwners(Context& context, const OwnersOptions& options) {
                 {{"count", absl::StrCat(count)}, {"service", options.service}}, options.tags));
   if (!answer.ok()) return answer.failure();
   if (answer->owners.empty()) {
-    return Failure{errors::kNotAsExpected, "nobody can own '" + options.key + "'",
-                   "nothing that matches is up",
+    return Failure{errors::kNotAsExpected, "there is no owner for '" + options.key + "'",
+                   "no matching member or service instance is up",
                    options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
   }
   const auto word_of = [&](const api::KeyOwner& owner) {
@@ -45,19 +45,21 @@ Outcome RunOwners(Context& context, const OwnersOptions& options) {
   });
   if (std::ssize(answer->owners) < count) {
     output.Talk(
-        absl::StrCat("warning: there are only ", answer->owners.size(), " of ", count, " owners"));
+        absl::StrCat("warning: found only ", answer->owners.size(), " of ", count, " owners"));
   }
   return ExitCode::kOk;
 }
 
 const CommandText kOwnersText = {
-    "owners", "KEY", "name the members that hold the replicas of a key",
+    "owners", "KEY", "select N members to hold the replicas of a shard key",
     R"(  muster owners user:7 --count 2
   muster owners user:7 --count 2 --service cache -o address
 )",
-    R"(The same names own the same keys, also after a restart without a data folder. The owners are
-different members, and in different zones if there are enough. The first one need not be the one
-that 'muster owner' names. This is a hint, not a lock. If there is no owner, the exit code is 3.
+    R"(The owners are selected by member name, so a member keeps its shard keys even if it restarts
+without its data directory. The owners are distinct members, and are in different zones if there are
+enough zones. The first owner can differ from the member that 'muster owner' selects.
+
+The result is a hint, not a lock. If there is no owner, the exit code is 3.
 )"};
 
 }  // namespace
@@ -68,10 +70,11 @@ CommandDef OwnersCommand() {
       kOwnersText,
       values,
       {Required("KEY", &values->key),
-       {"--count", "N", "how many owners, from 1 (default) to 64", CountSetter(&values->count)},
+       {"--count", "N", "number of owners, from 1 (default) to 64", CountSetter(&values->count)},
        {"--service", "NAME", "choose among the members where this service is up", &values->service},
        {"--tag", "K=REGEX",
-        "only members, or services, whose tag K fully matches REGEX; if repeated, all must match",
+        "only members or service instances whose tag K fully matches REGEX; if repeated, all must "
+        "match",
         &values->tags}},
       RunOwners};
   command.has_addresses = true;

@@ -41,27 +41,29 @@ Outcome RunPage(Context& context) {
       TerminalSafe("ssh -N -L 8080:" + *status->read_socket + " " + context.process.Login());
   if (url.empty()) {
     output.DataLine(tunnel);
-    output.Talk(std::string("Run this where your browser is, and open ") + kLocalPage);
+    output.Talk(std::string("Run this command on the computer with your browser, then open ") +
+                kLocalPage);
   } else {
-    output.Talk("If the browser is on another computer, run this there, and open " +
+    output.Talk("If the browser is on another computer, run this command there, then open " +
                 std::string(kLocalPage) + "\n  " + tunnel);
   }
   output.Talk(
-      "Every user of that computer can then read members, tags and events, but change nothing.");
+      "Every user of that computer can then read members, tags and events, but cannot change "
+      "anything.");
   return ExitCode::kOk;
 }
 
 const CommandText kPageText = {
-    "page", "", "print how to open the cluster in a browser",
+    "page", "", "show how to open the web UI in a browser",
     R"(  muster page
 )",
-    R"(The page says what is wrong, and shows the timeline of each member. Every agent serves it.
+    R"(Every agent serves a web UI that shows current problems and a timeline for each member.
 
-If the agent listens on TCP (--http), this prints the address of the page. Otherwise it prints an
-'ssh' command. Run that on the computer where your browser is.
+If the agent listens on TCP (--http), this command prints the URL of the web UI. Otherwise it prints
+an 'ssh' command that opens a tunnel. Run that command on the computer with your browser.
 
-Through that tunnel, every user of that computer can read everything that the agent knows. Nobody
-can change anything.
+Through the tunnel, every user of that computer can read all of the agent's data, but cannot change
+anything.
 )"};
 
 }  // namespace

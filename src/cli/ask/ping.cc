@@ -18,8 +18,8 @@ constexpr int64_t kCountMax = 1000;
 // "web-2 answered in 0.4ms", then the paths without an answer, one a line.
 std::string RenderPing(const std::string& name, const api::PingAnswer& answer) {
   std::string text = TerminalSafe(name);
-  text += answer.answered ? " answered in " + FormatMillis(answer.rtt_ms.value_or(0))
-                          : std::string(" does not answer");
+  text += answer.answered ? " responded in " + FormatMillis(answer.rtt_ms.value_or(0))
+                          : std::string(" did not respond");
   for (const std::string& path : answer.tried) text += "\n  " + TerminalSafe(path);
   return text;
 }
@@ -50,7 +50,8 @@ Outcome RunPing(Context& context, const PingOptions& options) {
     most = std::max(most, rtt);
   }
   if (count > 1) {
-    std::string summary = std::to_string(answered) + " of " + std::to_string(count) + " answered";
+    std::string summary =
+        std::to_string(answered) + " of " + std::to_string(count) + " probes succeeded";
     if (answered > 0) summary += ", in " + FormatMillis(least) + " to " + FormatMillis(most);
     context.output.Talk(summary);
   }
@@ -63,23 +64,23 @@ const CommandText kPingText = {
   muster ping web-2 --count 5
   muster ping 10.0.1.12        the member at this address: IP or IP:PORT
 )",
-    R"(If the member does not answer over UDP at once, the agent asks other members to probe it, and
-connects over TCP. The command prints which of these paths got no answer.
+    R"(If the member does not respond over UDP promptly, the agent probes it indirectly through
+other members, and also connects over TCP. The command prints which of these paths got no response.
 
-If a probe gets no answer at all, the exit code is 3.
+If a probe gets no response on any path, the exit code is 3.
 )"};
 
 }  // namespace
 
 CommandDef PingCommand() {
   const auto values = std::make_shared<PingOptions>();
-  return {kPingText,
-          values,
-          {Required("NAME", &values->name),
-           {"--count", "N", "number of probes, one after the other; default: 1",
-            CountSetter(&values->count)}},
-          RunPing,
-          CheckPing};
+  return {
+      kPingText,
+      values,
+      {Required("NAME", &values->name),
+       {"--count", "N", "number of consecutive probes; default: 1", CountSetter(&values->count)}},
+      RunPing,
+      CheckPing};
 }
 
 }  // namespace muster::cli

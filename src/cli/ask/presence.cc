@@ -35,7 +35,7 @@ std::string RenderPresence(const api::PresenceAnswer& answer, int64_t now_us,
                   FormatTags(row.tags)});
   }
   return table.Render(output,
-                      Counted(std::ssize(answer.rows), "row") + " in " +
+                      Counted(std::ssize(answer.rows), "record") + " in " +
                           FormatStore(answer.store, now_us) + (has_self ? "     * this agent" : ""),
                       Table::Fit::kList);
 }
@@ -55,39 +55,39 @@ Outcome RunPresencePurge(Context& context, const std::string& name) {
   const auto answer = Ask<api::PurgeAnswer>(context, "DELETE", path);
   if (!answer.ok()) return answer.failure();
   PrintAnswer(output, answer->body, name, [&] {
-    output.DataLine(
-        TerminalSafe(name) + ": " +
-        (answer->removed == 1 ? "row removed" : std::to_string(answer->removed) + " rows removed"));
+    output.DataLine(TerminalSafe(name) + ": " + Counted(answer->removed, "record") + " removed");
   });
   const bool returns = std::any_of(answer->rows.begin(), answer->rows.end(),
                                    [](const api::MemberStatus& row) { return IsUp(row.status); });
   if (returns) {
-    output.Talk(TerminalSafe(name) + " is alive: its agent writes the row again within 30 s");
+    output.Talk(TerminalSafe(name) +
+                " is alive, so its agent will recreate the record within 30 s");
   }
   return ExitCode::kOk;
 }
 
 const CommandText kPresenceListText = {
-    "presence list", "", "list the rows of the datastore, one for each host",
+    "presence list", "", "list the datastore records, one for each host",
     R"(  muster presence list
   muster presence list -o wide
   muster presence list -o name
 )",
-    R"(The rows only help hosts find each other. They never decide who is alive.
-  AGE       time since the host refreshed its row
-  EXPIRES   time until the row is removed, unless the host refreshes it
-  STATUS    what this agent knows about the host; 'unknown' if it is not in the list of members
+    R"(Hosts use the datastore records only to discover each other. The records never determine
+whether a member is alive.
+  AGE       the time since the host last refreshed its record
+  EXPIRES   the time until the record is removed, unless the host refreshes it
+  STATUS    the host's status on this agent, or 'unknown' if it is not in the member list
 If the datastore fails, the exit code is 1.
 )"};
 
 const CommandText kPresencePurgeText = {
-    "presence purge", "NAME", "remove a host's rows from the datastore",
+    "presence purge", "NAME", "remove a host's records from the datastore",
     R"(  muster presence purge web-9
   muster presence purge 0f3a5c77e1d24b6f8a90b1c2d3e4f506    find it by its host id
 )",
-    R"(Use this for a host that will not come back. Without it, the row stays until it expires.
-The list of members does not change; 'muster force-leave' changes it. An agent that is still running
-writes its row again within 30 s. If there is no such row, the exit code is 3.
+    R"(Use this command for a host that will not return; otherwise its record remains until it
+expires. To remove the host from the member list as well, use 'muster force-leave'. An agent that is
+still running recreates its record within 30 s. If there is no such record, the exit code is 3.
 )"};
 
 }  // namespace

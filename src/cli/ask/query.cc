@@ -30,9 +30,10 @@ struct QueryOptions {
 
 std::optional<Failure> CheckQuery(const QueryOptions& options) {
   if (!IsEventName(options.name)) {
-    return Failure{errors::kBadUsage, "bad query name '" + options.name + "'",
-                   "it must have 1 to 64 letters, digits, and -._:/ and it selects a handler",
-                   "muster query version"};
+    return Failure{
+        errors::kBadUsage, "bad query name '" + options.name + "'",
+        "the name selects a handler, and must consist of 1 to 64 letters, digits or -._:/",
+        "muster query version"};
   }
   // An empty list would mean all members.
   for (const std::string& list : options.members) {
@@ -50,9 +51,10 @@ Result<api::QueryRequest> RequestOfQuery(Context& context, const QueryOptions& o
       is_input ? context.process.ReadInput(api::kQueryBytesMax + 1) : options.payload;
   if (payload.size() > api::kQueryBytesMax) {
     return Failure{errors::kPayloadTooLarge,
-                   absl::StrCat("the payload has ", is_input ? "more than " : "",
-                                is_input ? api::kQueryBytesMax : payload.size(), " bytes"),
-                   absl::StrCat("at most ", api::kQueryBytesMax, " are allowed"),
+                   is_input
+                       ? absl::StrCat("the payload has more than ", api::kQueryBytesMax, " bytes")
+                       : absl::StrCat("the payload has ", payload.size(), " bytes"),
+                   absl::StrCat("the limit is ", api::kQueryBytesMax, " bytes"),
                    "store the data elsewhere, and send its location"};
   }
   if (!IsUtf8(payload)) {
@@ -134,25 +136,24 @@ std::string ResultReader::Summary() const {
       last_ms_ < 1000 ? FormatMillis(last_ms_) : absl::StrFormat("%.1fs", last_ms_ / 1000);
   return absl::StrCat(end_ ? Counted(count_, "member") + " in " + time : "Incomplete; so far", ": ",
                       answered, " answered", others,
-                      different > 1 ? absl::StrCat("; ", different, " different answers") : "");
+                      different > 1 ? absl::StrCat("; ", different, " different responses") : "");
 }
 
 Failure ResultReader::BrokenOff(Failure cause, Duration limit) const {
   const std::string so_far =
-      (count_ == 0 ? "no result" : "only " + Counted(count_, "result")) + " had come";
-  const std::string taken = so_far + "; a member without one may still have run the query";
+      count_ == 0 ? "received no results" : "received only " + Counted(count_, "result");
+  const std::string taken = so_far + "; members without a result may still have run the query";
   if (cause.exit == ExitCode::kInterrupted) return {errors::kInterrupted, "interrupted", taken, ""};
   if (cause.exit == ExitCode::kTimedOut) {
-    return {errors::kTimedOut, "the results did not end within " + FormatSpan(limit), taken,
+    return {errors::kTimedOut, "the query did not finish within " + FormatSpan(limit), taken,
             "check the agent with 'muster status'; if a slow program reads this output, write it "
             "to a file first"};
   }
   if (count_ == 0 && !cause.Is(errors::kStreamClosed) && !cause.Is(errors::kAgentHungUp)) {
     return cause;
   }
-  return {errors::kStreamClosed,
-          "the agent at " + context_.transport.url() + " broke off the query", taken,
-          "check the agent with 'muster status', then ask again"};
+  return {errors::kStreamClosed, "the agent at " + context_.transport.url() + " aborted the query",
+          taken, "check the agent with 'muster status', then repeat the query"};
 }
 
 Outcome ResultReader::Read(const std::string& body, Duration limit) {
@@ -195,34 +196,37 @@ Outcome RunQuery(Context& context, const QueryOptions& options) {
 }
 
 const CommandText kQueryText = {
-    "query", "NAME [PAYLOAD|-]", "ask the members, and group their answers",
-    R"(  muster query version                             ask all members that are up
+    "query", "NAME [PAYLOAD|-]", "send a query to the members and group their responses",
+    R"(  muster query version                             query all members that are up
   muster query has-file /etc/hosts --tag role=web  with a payload; only these members
   muster query load --member 'db-*' --timeout 30s
   muster query check-config - < nginx.conf         the payload comes from standard input
-  muster query requests -o jsonl                   print each result as it comes
+  muster query requests -o jsonl                   print each result as it arrives
 )",
-    R"(On each member, a program of the API answers, or a handler in the config file:
+    R"(On each member, the query is answered by an application that uses the API, or by a handler in
+the config file:
   [[handler]]
   match = { type = "query", name = "version" }
   run = ["/bin/cat", "/etc/debian_version"]
-The handler reads the query as one line of JSON. Its standard output is the answer.
+The handler receives the query as one line of JSON, and its standard output is the response.
 
-NAME has 1 to 64 letters, digits, and -._:/ and selects the handler. PAYLOAD and each answer can
-have 64 KiB. A member runs a query at most once.
+NAME selects the handler, and consists of 1 to 64 letters, digits or the characters -._:/ only.
+PAYLOAD and each response are limited to 64 KiB. A member runs a query at most once.
 
-The command ends with the last answer, or after --timeout (default: 5s, more above 20,000 members;
-at most 10m). Ctrl-C shows what has come, except with -o json. Each member has one of these results:
-  answered     its program has answered
-  failed       its program has failed
-  no_handler   nothing there answers this name
-  too_old      its version of Muster has no queries
-  silent       it has not answered in time
-  gone         it has failed, left or restarted
-  dropped      its answer found no room, because all answers together are too large
--o name prints the members that have answered.
+The command exits when the last response arrives, or after --timeout. The default is 5s, or longer
+above 20,000 members, and the maximum is 10m. Ctrl-C shows the results so far, except with -o json.
+Each member has one of these results:
+  answered     its handler or application responded
+  failed       its handler or application failed
+  no_handler   it has no handler or application for this name
+  too_old      its version of Muster does not support queries
+  silent       it did not respond in time
+  gone         it failed, left or restarted
+  dropped      its response was discarded, because the responses were too large in total
+-o name prints the members that answered.
 
-Exit code 0: all have answered; 4: a member is silent; 3: no member matches; 1: other results.
+The exit code is 0 if all members answered, 4 if a member did not respond in time, 3 if no member
+matches, and 1 for any other result.
 )"};
 
 }  // namespace

@@ -22,16 +22,16 @@ constexpr size_t kUnansweredNamesMax = 10;  // for each result
 // `member` is one of those with this result. Empty for a result of a later version.
 std::string RemedyOfResult(const std::string& result, const std::string& member) {
   const std::string why = "'muster why " + ShellWord(member) + "'";
-  if (result == api::kQuerySilent) return "use a longer --timeout, or look at " + why;
-  if (result == api::kQueryGone) return "look at " + why;
+  if (result == api::kQuerySilent) return "use a longer --timeout, or check " + why;
+  if (result == api::kQueryGone) return "check " + why;
   if (result == api::kQueryFailed) {
-    return "look at the log on " + member + " ('sudo journalctl -u muster')";
+    return "check the log on " + member + " ('sudo journalctl -u muster')";
   }
   if (result == api::kQueryNoHandler) {
     return "check the name of the query, add a [[handler]] for it, or choose members with --tag";
   }
   if (result == api::kQueryTooOld) return "upgrade to Muster 0.10.0 or later";
-  if (result == api::kQueryDropped) return "ask fewer members at a time, with --tag or --member";
+  if (result == api::kQueryDropped) return "query fewer members at a time, with --tag or --member";
   return "";
 }
 
@@ -47,7 +47,7 @@ Result<Duration> QueryTime(Context& context) {
   if (time < Duration::Millis(1) || time > api::kWaitMax) {
     return Failure{
         errors::kBadUsage, "bad value for --timeout: " + FormatSpan(time),
-        "members can have from 1ms to " + FormatSpan(api::kWaitMax) + " to answer",
+        "the timeout of a query must be between 1ms and " + FormatSpan(api::kWaitMax),
         "--timeout " + FormatSpan(time > api::kWaitMax ? api::kWaitMax : api::kQueryTimeout)};
   }
   // A slow standard input can have used up some of the overtime.
@@ -70,7 +70,7 @@ Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
   return Failure{
       timed_out ? errors::kTimedOut : errors::kNotAllAnswered,
       absl::StrCat(Duration::SaturatingSub(asked, answered), " of ", Counted(asked, "member"),
-                   " did not answer", timed_out ? " in time" : ""),
+                   timed_out ? " did not respond in time" : " did not respond"),
       absl::StrJoin(facts, "; "), absl::StrJoin(remedies, "; ")};
 }
 

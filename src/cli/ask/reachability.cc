@@ -17,22 +17,22 @@ const char* Advice(const api::MemberStatus& member) {
   if (member.status == "suspect") {
     return "check that its agent is running; check its load, and the UDP port in both directions";
   }
-  return "others still reach it: check the firewall between it and this agent, UDP and TCP";
+  return "other members can reach it; check the firewall between it and this agent for UDP and TCP";
 }
 
 std::string RenderMissing(const api::ReachabilityAnswer& answer, const Output& output) {
-  Table table = {answer.indirect.empty() ? "NO ANSWER" : "NO DIRECT ANSWER", "STATUS", "ADDRESS",
-                 "ADVICE"};
+  Table table = {answer.indirect.empty() ? "NO RESPONSE" : "NO DIRECT RESPONSE", "STATUS",
+                 "ADDRESS", "ADVICE"};
   const auto add = [&table](const api::MemberStatus& member, const char* advice) {
     table.AddRow(
         {member.name, {member.status, PaintOfStatus(member.status)}, member.address, advice});
   };
   for (const api::MemberStatus& member : answer.missing) add(member, Advice(member));
   for (const api::MemberStatus& member : answer.indirect) {
-    add(member, "let UDP through between it and this agent, in both directions");
+    add(member, "allow UDP between it and this agent, in both directions");
   }
   std::string summary =
-      absl::StrCat(answer.answered, " of ", answer.asked, " live members answered");
+      absl::StrCat(answer.answered, " of ", answer.asked, " live members responded");
   if (!answer.indirect.empty()) {
     absl::StrAppend(&summary, ", ", answer.indirect.size(),
                     " of them only through other members or over TCP");
@@ -57,14 +57,14 @@ Outcome RunReachability(Context& context) {
 }
 
 const CommandText kReachabilityText = {
-    "reachability", "", "probe every live member, and list those that do not answer",
+    "reachability", "", "probe every live member, and list those that do not respond",
     R"(  muster reachability
   muster reachability -o name     print only the names of the members in the list
 )",
-    R"(The list also includes the members that answer only through other members or over TCP: their
-UDP link to this host is broken. Links between two other hosts are not tested.
+    R"(The list also includes members that respond only through other members or over TCP, which
+means that UDP between them and this host does not work. Links between other hosts are not tested.
 
-If a member is in the list, the exit code is 3.
+If any member is listed, the exit code is 3.
 )"};
 
 }  // namespace

@@ -26,8 +26,9 @@ Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::Statu
   context.clock.Pause(kLookForReturnEvery * 4);
   const bool is_here = context.transport.url().starts_with("unix:");
   const std::string end = is_here ? DescribeLastEnd(before.data_folder.path) : "";
-  return Failure{errors::kAgentEnded, "the agent has ended after its restart",
-                 end.empty() ? "its log says why" : end, "remove the cause, then start it again"};
+  return Failure{errors::kAgentEnded, "the agent exited after the restart",
+                 end.empty() ? "see its log for the reason" : end,
+                 "fix the cause, then start the agent again"};
 }
 
 // The agent quotes the error of the new program within one line. That error matters, so it leads.
@@ -37,7 +38,7 @@ Failure ExplainFailedStart(const Failure& failure) {
   if (program.empty() || quoted.ok()) return failure;
   quoted.code = failure.code;
   Failure explained(failure.exit, quoted);
-  explained.note = program + " did not start, so the old agent runs on";
+  explained.note = program + " did not start, so the old agent is still running";
   return explained;
 }
 
@@ -62,11 +63,11 @@ void TellOfNewCluster(Output& output, const api::StatusAnswer& before,
                            "' to '" + after.cluster + "'"));
   if (after.join.state == "joined") return;
   if (after.join.state == "joining") {
-    output.Talk("  the agent looks for its peers by itself; they need the new name, too");
+    output.Talk("  the agent searches for its peers automatically; they also need the new name");
     return;
   }
   const std::string sudo = std::getenv("SUDO_USER") != nullptr ? "sudo " : "";
-  output.Talk("  this agent is alone now; when another host has the new name, too, join it");
+  output.Talk("  this agent has no peers now; join another host once it also has the new name");
   output.Talk("  try: " + sudo + "muster join " + TerminalSafe(peer));
 }
 
@@ -83,8 +84,8 @@ Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::S
     const auto after = StatusAfter(context, before);
     if (!after.ok()) return after.failure();
     if (after->started == before.started) {
-      return Failure{errors::kAgentEnded, "the agent could not start the new program",
-                     "the old program keeps running", "the agent's log has the reason"};
+      return Failure{errors::kAgentEnded, "the agent could not start the new binary",
+                     "the old binary is still running", "see the agent's log for the reason"};
     }
     if (after->cluster != before.cluster) {
       TellOfNewCluster(context.output, before, *after, peer);
@@ -93,9 +94,10 @@ Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::S
     if (!awaits_cluster || after->join.state == "joined") return answer;
     if (context.clock.Now() < deadline) continue;
     const std::string& error = after->join.last_error;
-    context.output.Talk(
-        "warning: the agent runs, but is not back in its cluster after " + FormatSpan(kBackWithin) +
-        (error.empty() ? "" : ": " + TerminalSafe(error)) + "; see 'muster doctor'");
+    context.output.Talk("warning: the agent is running, but has not rejoined its cluster after " +
+                        FormatSpan(kBackWithin) +
+                        (error.empty() ? "" : ": " + TerminalSafe(error)) +
+                        "; see 'muster doctor'");
     return answer;
   }
 }
@@ -104,7 +106,7 @@ Outcome RunReload(Context& context) {
   const auto answer = Ask<api::ReloadAnswer>(context, "POST", "/v1/reload");
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "",
-              [&] { context.output.DataLine("the agent has read its files again"); });
+              [&] { context.output.DataLine("the agent has reloaded its configuration"); });
   for (const std::string& note : answer->notes.value_or(std::vector<std::string>())) {
     context.output.Talk("note: " + TerminalSafe(note));
   }
@@ -112,8 +114,8 @@ Outcome RunReload(Context& context) {
     context.output.Warn(warning);
   }
   for (const std::string& setting : answer->needs_restart) {
-    context.output.Talk("warning: the change of '" + TerminalSafe(setting) +
-                        "' needs 'muster restart'");
+    context.output.Talk("warning: the change to '" + TerminalSafe(setting) +
+                        "' requires 'muster restart'");
   }
   return ExitCode::kOk;
 }
@@ -135,29 +137,33 @@ Outcome RunRestart(Context& context, const RestartOptions& options) {
 }
 
 const CommandText kReloadText = {
-    "reload", "", "make the agent reread its files",
+    "reload", "", "reload the agent's configuration, keys and certificate",
     R"(  muster reload
 )",
-    R"(The agent reads its keys, tokens and certificate, and the services, handlers, tags and log
-level of its config file and folder. SIGHUP does the same, but this command waits until it is
-done. If a file is invalid, its old values stay in use, and the exit code is 1. An error in any
-config file changes no service or handler. A warning lists the settings that need 'muster restart'.
-'muster doctor' shows these settings until the restart, and a failed reload until one succeeds.
+    R"(The agent reloads its encryption keys, tokens and TLS certificate. From its config file and
+config directory, it reloads the services, handlers, tags and log level. SIGHUP has the same effect,
+but this command waits until the reload is complete.
+
+If a file is invalid, the agent keeps its previous values, and the exit code is 1. If any config
+file has an error, no service or handler is changed.
+
+A warning lists the changed settings that require 'muster restart'. 'muster doctor' reports these
+settings until you restart the agent, and reports a failed reload until a later one succeeds.
 )"};
 
 const CommandText kRestartText = {
-    "restart", "", "replace the running agent with the installed program",
+    "restart", "", "restart the agent in place, using the installed binary",
     R"(  muster restart
   muster restart && muster wait --for agree    on one host at a time, after an upgrade
 )",
-    R"(The agent keeps its process id, its identity and its open ports, so no other member sees it
-leave, unless its cluster has a new name. It uses the same flags, and reads the config file again.
+    R"(The agent keeps its process id, its identity and its open ports, so other members do not see
+it leave unless you have renamed its cluster. It keeps the same flags and reloads the config file.
 
-The new program first checks the settings. If it does not start, the old program keeps running, and
-the exit code is 1. Programs that read events from this agent must reconnect.
+The new binary validates the settings first. If it cannot start, the old binary keeps running and
+the exit code is 1. Applications that read events from this agent must reconnect after a restart.
 
-The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If the
-agent has exited, the exit code is 1. After a change to 'cluster', it does not wait.
+The command waits up to 10 s for the agent to rejoin its cluster, and prints a warning if it does
+not. It does not wait if the 'cluster' setting has changed. If the agent exits, the exit code is 1.
 )"};
 
 }  // namespace
@@ -175,8 +181,8 @@ CommandDef RestartCommand() {
   return {kRestartText,
           values,
           {{"--restore", "CLUSTER",
-            "use the events, values and cursors again that were set aside when this host left that "
-            "cluster; the present members get them",
+            "restore the events, retained values and cursors that were archived when this host "
+            "left that cluster; the current members receive them",
             &values->restore}},
           RunRestart};
 }

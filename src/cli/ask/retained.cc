@@ -86,10 +86,11 @@ const CommandText kRetainedText = {
   muster retained 'config*' -o json
   muster retained config --key main --raw > config.json
 )",
-    R"(For each key, this is the latest event that was sent with 'muster send --retain'.
-All members keep these events on disk.
+    R"(For each event key, the list shows the latest event that was sent with
+'muster send --retain'. All members store these events on disk.
 
---raw prints one value byte for byte, and adds no newline. If there is none, the exit code is 3.
+--raw prints one value byte for byte, without adding a newline. If there is no such value, the exit
+code is 3.
 )"};
 
 }  // namespace
@@ -99,7 +100,7 @@ CommandDef RetainedCommand() {
   return {kRetainedText,
           values,
           {{"NAME-GLOB", "", "", &values->glob},
-           {"--key", "KEY", "only the values with this key", &values->key},
+           {"--key", "KEY", "only the values with this event key", &values->key},
            {"--raw", "", "print only the value, byte for byte", &values->is_raw}},
           RunRetained,
           CheckRetained};

@@ -43,8 +43,8 @@ std::string FormatReceipts(const api::SendAnswer& answer) {
       answer.missing.value_or(std::vector<api::MemberStatus>());
   for (size_t i = 0; i < std::min(missing.size(), kNamesMax); ++i) {
     const api::MemberStatus& member = missing[i];
-    text += (i == 0 ? "; not by: " : ", ") + (member.name.empty() ? member.id : member.name) +
-            " (" + member.status + ")";
+    text += (i == 0 ? "; not confirmed by: " : ", ") +
+            (member.name.empty() ? member.id : member.name) + " (" + member.status + ")";
   }
   if (missing.size() <= kNamesMax) return text;
   return text + " and " + Counted(static_cast<int64_t>(missing.size() - kNamesMax), "other");
@@ -54,9 +54,8 @@ std::string FormatReceipts(const api::SendAnswer& answer) {
 std::string FormatAbsent(const api::SendAnswer& answer) {
   const size_t count = answer.absent ? answer.absent->size() : 0;
   if (count == 0) return "";
-  std::string text = "; " + std::to_string(count) +
-                     (count == 1 ? " failed member gets it when it returns"
-                                 : " failed members get it when they return");
+  std::string text = "; " + Counted(static_cast<int64_t>(count), "failed member") +
+                     " will receive it after recovering";
   for (size_t i = 0; i < std::min(count, kNamesMax); ++i)
     text += (i == 0 ? ": " : ", ") + (*answer.absent)[i].name;
   return count > kNamesMax ? text + " ..." : text;
@@ -66,8 +65,8 @@ std::string FormatAbsent(const api::SendAnswer& answer) {
 Failure TooLarge(const SendOptions& options, const std::string& size, bool fits_a_value) {
   const std::string max = std::to_string(UserEvent::PayloadBytesMax(options.retain));
   return {errors::kPayloadTooLarge, "the payload has " + size + " bytes",
-          "at most " + max + " are allowed",
-          fits_a_value ? "a retained value may have 1 MiB: add --key KEY --retain"
+          "the limit is " + max + " bytes",
+          fits_a_value ? "a retained value can be up to 1 MiB: add --key KEY --retain"
                        : "store the data elsewhere, and send its location"};
 }
 
@@ -95,7 +94,7 @@ Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
   const absl::StatusOr<std::string_view> text = UserText(bytes);
   if (!options.is_text) {
     if (!text.ok() && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
-      context.output.Talk("warning: the payload looks like UTF-16, and is sent as it is");
+      context.output.Talk("warning: the payload looks like UTF-16, and is sent unchanged");
     } else if (text.ok() && text->size() != bytes.size()) {
       context.output.Talk("warning: the payload begins with a byte order mark; --text removes it");
     }
@@ -117,17 +116,17 @@ std::optional<Failure> CheckLines(const SendOptions& options) {
   if (options.retain)
     return Failure{errors::kBadUsage, "--lines and --retain cannot be used together",
                    "each line would replace the one before",
-                   "leave out --lines to retain the whole input"};
+                   "omit --lines to retain the entire input"};
   if (!options.wait.empty())
     return Failure{errors::kBadUsage, "--lines and --wait cannot be used together",
-                   "receipts are for one event", "leave out --wait"};
+                   "--wait can only wait for a single event", "omit --wait"};
   return std::nullopt;
 }
 
 std::optional<Failure> CheckSend(const SendOptions& options) {
   if (IsEventName(options.name)) return options.has_lines ? CheckLines(options) : std::nullopt;
   return Failure{errors::kBadEvent, "bad event name '" + options.name + "'",
-                 "it must have 1 to 64 letters, digits, and -._:/",
+                 "it must consist of 1 to 64 letters, digits or -._:/",
                  "muster send cache.drop '{\"id\": 7}'"};
 }
 
@@ -193,10 +192,11 @@ Outcome RunSend(Context& context, const SendOptions& options) {
                    "use --wait all, or a lower number"};
   }
   if (!*answer->enough) {
-    return Failure{errors::kNoReceipts, receipts,
-                   "a member without a receipt may have the event, or get it later",
-                   "use a longer --timeout; 'muster reachability' names broken links, and 'muster "
-                   "doctor' tests the network"};
+    return Failure{
+        errors::kNoReceipts, receipts,
+        "a member that has not confirmed the event may already have it, or may receive it later",
+        "use a longer --timeout; 'muster reachability' lists broken links, and 'muster "
+        "doctor' tests the network"};
   }
   context.output.Talk(TerminalSafe(receipts));
   return ExitCode::kOk;
@@ -208,49 +208,51 @@ const CommandText kSendText = {
   muster send deploy '{"version": "1.4"}' --wait all --timeout 5s
   muster send logo - < logo.png                       the payload comes from standard input
   muster send cache.drop - --lines < keys.txt         one event for each line
-  muster send config on --key dark-mode --retain      all members keep it; newcomers get it
+  muster send config on --key dark-mode --retain      store it on all members, also on new ones
   muster send config --key dark-mode --retain         an empty payload removes it
-  muster send config - --key api --retain < api.json  a whole file
+  muster send config - --key api --retain < api.json  store an entire file
 )",
-    R"(Prints the id of the event, which is the same on every member. Programs on the other hosts
-receive it with 'muster events --type user'.
+    R"(Prints the id of the event, which is the same on every member. Applications on the other
+hosts receive the event with 'muster events --type user'.
 
-NAME has 1 to 64 letters, digits, and -._:/ and PAYLOAD is at most 64 KiB. With --retain it can be
-up to 1 MiB, if all members run 0.8.0 or later. All retained values together are limited to 16 MiB.
+NAME consists of 1 to 64 letters, digits or the characters -._:/ only. PAYLOAD is limited to 64 KiB,
+or to 1 MiB with --retain if all members run 0.8.0 or later. Retained values are limited to 16 MiB
+in total.
 
-Standard input is sent byte for byte, including the newline that 'echo' adds. With --text it is read
-as a text file: without a byte order mark, with LF for CRLF, and without the final newline.
+Standard input is sent byte for byte, including the newline that 'echo' adds. With --text, a byte
+order mark and the final newline are removed, and CRLF is converted to LF.
 
-With --lines, each line is an event, without its newline, and leaves as soon as it is read. The
-command prints one id for each. It waits while the cluster has no room. An error names the first
-line that was not sent.
+With --lines, each line is sent as an event, without its newline, as soon as it is read. The command
+prints one id for each event, and pauses while the cluster cannot accept more. If it fails, the
+error names the first line that was not sent.
 
---wait asks the members that are up now, this one included. It prints how many have the event, and
-which do not. If there are too few after --timeout (default: 5s), the exit code is 4. They still get
-the event when they answer again.
+--wait requests a confirmation from the members that are currently up, including this one. The
+command prints how many have confirmed the event, and which have not. If too few have confirmed it
+after --timeout (default: 5s), the exit code is 4. The remaining members still receive the event
+when they respond again.
 )"};
 
 }  // namespace
 
 CommandDef SendCommand() {
   const auto values = std::make_shared<SendOptions>();
-  return {kSendText,
-          values,
-          {Required("NAME", &values->name),
-           {"PAYLOAD", "", "", &values->payload},
-           {"--key", "KEY",
-            "replace an earlier event with this name and key, where it has not been read yet",
-            &values->key},
-           {"--retain", "", "with --key: all members keep the latest event of this key",
-            &values->retain},
-           {"--wait", "MEMBERS",
-            "wait until this many members have the event: all, a number, or a share such as 90%",
-            &values->wait},
-           {"--text", "", "read standard input as a text file, not as bytes", &values->is_text},
-           {"--lines", "", "send each line of standard input as an event, in order",
-            &values->has_lines}},
-          RunSend,
-          CheckSend};
+  return {
+      kSendText,
+      values,
+      {Required("NAME", &values->name),
+       {"PAYLOAD", "", "", &values->payload},
+       {"--key", "KEY",
+        "event key; the event replaces any unread earlier event with the same name and key",
+        &values->key},
+       {"--retain", "", "store the latest event for --key on all members", &values->retain},
+       {"--wait", "MEMBERS",
+        "wait until this many members have the event: all, a number, or a percentage such as 90%",
+        &values->wait},
+       {"--text", "", "read standard input as a text file, not as bytes", &values->is_text},
+       {"--lines", "", "send each line of standard input as an event, in order",
+        &values->has_lines}},
+      RunSend,
+      CheckSend};
 }
 
 }  // namespace muster::cli

@@ -71,7 +71,7 @@ class LineSender {
     if (order_.is_text && line.ends_with('\r')) line.remove_suffix(1);
     if (line.size() > UserEvent::kPayloadBytesMax) {
       return Failure{errors::kPayloadTooLarge, "the line is too long",
-                     absl::StrCat("at most ", UserEvent::kPayloadBytesMax, " bytes are allowed"),
+                     absl::StrCat("the limit is ", UserEvent::kPayloadBytesMax, " bytes"),
                      "store the data elsewhere, and send its location"};
     }
     api::BatchEvent event;
@@ -97,7 +97,8 @@ class LineSender {
       *line = *text;
     } else if (text.ok() && (text->size() != line->size() || line->ends_with('\r'))) {
       context_.output.Talk(
-          "warning: the input has a byte order mark or CRLF, which the events keep; --text removes "
+          "warning: the input has a byte order mark or CRLF, which are sent unchanged; --text "
+          "removes "
           "them");
     }
     return std::nullopt;
@@ -142,8 +143,9 @@ class LineSender {
   }
 
   Failure AtNextLine(Failure failure) const {
-    absl::StrAppend(&failure.fact, failure.fact.empty() ? "" : "; ", "line ", sent_ + 1,
-                    " and those after it ", is_open_ ? "may not have been sent" : "were not sent");
+    absl::StrAppend(
+        &failure.fact, failure.fact.empty() ? "" : "; ", "line ", sent_ + 1,
+        is_open_ ? " and later lines may not have been sent" : " and later lines were not sent");
     return failure;
   }
 

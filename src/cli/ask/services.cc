@@ -62,14 +62,15 @@ Paint PaintOfService(const std::string& status) {
 std::string SummaryOf(const Services& answer) {
   std::string summary = CountByStatus(answer.services, "service", model::kServiceStatuses);
   if (!answer.near) return summary;
-  const std::string zone = answer.near->zone.empty() ? "without a zone, like this host"
-                                                     : "in zone " + TerminalSafe(answer.near->zone);
+  const std::string zone = answer.near->zone.empty() ? "none" : TerminalSafe(answer.near->zone);
   const std::vector<std::string>& everywhere = answer.near->everywhere;
-  if (everywhere.empty()) return absl::StrCat(summary, "; only those ", zone);
+  if (everywhere.empty())
+    return absl::StrCat(summary, "; showing only this host's zone (", zone, ")");
   const std::string names = everywhere.size() <= 3
                                 ? TerminalSafe(absl::StrJoin(everywhere, ", "))
                                 : Counted(static_cast<int64_t>(everywhere.size()), "service");
-  return absl::StrCat(summary, "; all zones for ", names, ", because too few are up ", zone);
+  return absl::StrCat(summary, "; showing all zones for ", names,
+                      ", because too few are up in this host's zone (", zone, ")");
 }
 
 Table TableOf(const Context& context, std::span<const Service> rows) {
@@ -190,25 +191,26 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
 }
 
 const CommandText kServicesText = {
-    "services", "[NAME-GLOB]", "list the programs that run on the members",
+    "services", "[NAME-GLOB]", "list the service instances in the cluster",
     R"(  muster services                           list all services; problems come first
-  muster services web -o address            the IP:PORT of each 'web' that is up
-  muster services web --near                those in this host's zone; all, if none of them is up
-  muster services web:8080                  only those that listen on this port
+  muster services web -o address            the IP:PORT of each 'web' instance that is up
+  muster services web --near                prefer the instances in this host's zone
+  muster services web:8080                  only the instances on this port
   muster services --status down -o wide     what is down, and why
   muster services web --status up --expect 3
 )",
-    R"(A service is a program that 'muster run' has started, or that was registered in another way.
-  up         it passes its check
-  draining   it answers, but will stop soon, or is in maintenance: send it no new clients
-  down       its check fails, it has ended, or its host is gone; it is listed for ten minutes
-  unknown    its host runs a later version, and reports something that this agent cannot read
+    R"(Services are registered by 'muster run', in a config file, or through the API. Each instance
+has one of these statuses:
+  up         it passes its health check
+  draining   it responds, but is about to stop or is in maintenance; send it no new clients
+  down       it fails its health check, has exited, or its host is gone; listed for ten minutes
+  unknown    its host runs a later version, and reports a status that this agent does not know
 
--o name prints each name once. -o address prints those that are up, unless you use --status.
--o wide adds the reason, and the weight if any of the services has one.
+-o name prints each name once. -o address prints only the instances that are up, unless you use
+--status. -o wide adds the reason for the status, and the weight if any instance has one.
 
---watch runs until you interrupt it, or until --timeout (exit code 4). At each change it prints the
-whole list again, but with -o jsonl only what changed.
+--watch runs until you interrupt it, or until --timeout (exit code 4). At each change, it prints the
+complete list again, or only the changed instances with -o jsonl.
 )"};
 
 }  // namespace

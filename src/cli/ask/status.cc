@@ -57,14 +57,14 @@ std::string Traffic(const api::Traffic& traffic) {
 std::string Store(const api::StoreAnswer& store, int64_t now_us) {
   std::string text = FormatStore(store, now_us);
   if (store.kind == "none") return text;
-  text += (store.fails() ? "; " : ", ") + Counted(store.rows, "row") +
+  text += (store.fails() ? "; " : ", ") + Counted(store.rows, "record") +
           (store.fails() ? " when last seen" : "");
   text +=
       ", " + (store.last_refresh.empty() ? "never refreshed"
                                          : "refreshed " + FormatAgo(store.last_refresh, now_us));
   if (!store.next_refresh.empty()) text += ", next in " + FormatUntil(store.next_refresh, now_us);
   if (store.unsealed_rows > 0) {
-    text += "; ignored rows that no member of this cluster wrote: " +
+    text += "; ignored records that were not written by a member of this cluster: " +
             std::to_string(store.unsealed_rows);
   }
   return text;
@@ -75,7 +75,7 @@ std::string FormatEncryption(const api::EncryptionAnswer& encryption) {
   std::string text = TerminalSafe(encryption.mode);
   if (!encryption.key.empty()) text += ", key " + TerminalSafe(encryption.key);
   if (encryption.keys > 1) text += " and " + std::to_string(encryption.keys - 1) + " more";
-  if (encryption.mode == "off") text += "; anybody on the network can control this agent";
+  if (encryption.mode == "off") text += "; anyone on the network can control this agent";
   if (encryption.mode == "accept" && encryption.plain_members == 0) {
     text += "; hosts without the key are accepted until --encryption is on";
   }
@@ -93,7 +93,7 @@ std::vector<std::string> FormatStrangers(const api::EncryptionAnswer& encryption
   std::vector<std::string> texts;
   for (const api::StrangerAnswer& stranger : encryption.strangers) {
     texts.push_back(TerminalSafe(stranger.address) + ": " + TerminalSafe(stranger.advice) +
-                    " (last heard " + FormatAgo(stranger.last, now_us) + ")");
+                    " (last seen " + FormatAgo(stranger.last, now_us) + ")");
   }
   return texts;
 }
@@ -106,8 +106,8 @@ std::string DataFolder(const api::DataFolderAnswer& folder, int64_t now_us) {
 std::string FormatDns(const api::DnsAnswer& dns) {
   // A cut answer also counts under its result.
   const std::string cut = dns.cut == 0 ? ""
-                                       : "; cut " + std::to_string(dns.cut) +
-                                             " (the answer had no room for all records)";
+                                       : "; truncated " + std::to_string(dns.cut) +
+                                             " (not all records fit in the response)";
   return dns.address + " for " + absl::StrJoin(dns.domains, ", ") + ", TTL " +
          std::to_string(dns.ttl_ms / 1000) + "s; queries " + Tally(dns.queries, false) + cut;
 }
@@ -120,7 +120,8 @@ std::vector<std::string> LostZoneTexts(const api::StatusAnswer& status) {
   for (const api::LostZoneAnswer& lost : *status.lost_zones) {
     if (texts.size() == kShown) {
       const auto rest = static_cast<int64_t>(status.lost_zones->size() - kShown);
-      texts.push_back(Counted(rest, "more lost zone") + "; 'muster status -o json' has all");
+      texts.push_back(Counted(rest, "more lost zone") +
+                      "; 'muster status -o json' lists all of them");
       break;
     }
     texts.push_back(lost.finding);
@@ -143,11 +144,11 @@ bool AreAllFailuresOfLostZones(const api::StatusAnswer& status) {
 // What a note means for this agent.
 std::string ExplainNote(const std::string& note) {
   if (note == "no udp") {
-    return "no udp: UDP packets to or from this host are lost, TCP works; let UDP through to the "
+    return "no udp: UDP packets to or from this host are lost, but TCP works; allow UDP to the "
            "port of each member";
   }
   if (note == "partly reachable") {
-    return "partly reachable: some members cannot reach this host; look at 'muster reachability'";
+    return "partly reachable: some members cannot reach this host; check 'muster reachability'";
   }
   return note;
 }
@@ -163,26 +164,26 @@ std::vector<api::FindingAnswer> FindingsOfOlderAgent(const api::StatusAnswer& st
   if (status.fault) {
     add(status.fault->finding, status.fault->remedy);
   } else if (status.isolated) {
-    add("isolated: no other member answers",
+    add("isolated: no other member responds",
         "check the network of this host; 'muster doctor' tests it");
   }
   if (status.probation) {
     add("on probation: the others report this agent as failed, because it lost too many packets or "
-        "failed repeatedly; it returns when its network has been good for a while",
+        "failed repeatedly; probation ends when its network has been healthy for a while",
         "check the load and the network of this host; on another host, 'muster why " + status.name +
-            "' has the evidence");
+            "' shows the details");
   }
   for (const std::string& note : status.notes) {
     add(ExplainNote(note),
         note == "no udp"
-            ? "let UDP through to " + status.address + ", and from it; 'muster doctor' tests that"
-            : "'muster reachability' on this host names the broken links");
+            ? "allow UDP to and from " + status.address + "; 'muster doctor' tests this"
+            : "'muster reachability' on this host lists the broken links");
   }
   if (const api::JoinStatus& join = status.join;
       join.state == "joining" && !status.fault && !join.was_member) {
     add("still joining" + (join.last_error.empty() ? "" : ": " + join.last_error),
         join.problem ? std::string(join.problem->hint)
-                     : std::string("'muster doctor' says why it has not joined"));
+                     : std::string("'muster doctor' shows why it has not joined"));
   }
   if (status.agreement.agreeing < status.agreement.peers) {
     add(Agreement(status.agreement, now_us),
@@ -249,10 +250,10 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
     table.AddField("Stranger", stranger, Paint::kWarning);
   }
   if (!status.data_folder.error.empty()) {
-    table.AddField("Data folder", DataFolder(status.data_folder, now_us), Paint::kWarning);
+    table.AddField("Data directory", DataFolder(status.data_folder, now_us), Paint::kWarning);
   }
   if (!status.store.kind.empty()) {
-    table.AddField("Store", Store(status.store, now_us),
+    table.AddField("Datastore", Store(status.store, now_us),
                    status.store.fails() ? Paint::kWarning : Paint::kNone);
   }
   return table.Render(output);
@@ -264,7 +265,7 @@ std::vector<api::FindingAnswer> Problems(const api::StatusAnswer& status, int64_
   if (!status.ready) {
     problems.insert(problems.begin() + (problems.empty() ? 0 : 1),
                     {"", "not ready",
-                     "look at 'muster members': fewer than --min-members are up, or this one is "
+                     "check 'muster members': fewer than --min-members are up, or this member is "
                      "away or leaving"});
   }
   return problems;
@@ -295,7 +296,7 @@ std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   }
   if (status.store.fails()) text += "; note: the datastore " + FormatStore(status.store, now_us);
   if (!status.data_folder.error.empty()) {
-    text += "; note: the data folder is " + DataFolder(status.data_folder, now_us);
+    text += "; note: the data directory has been " + DataFolder(status.data_folder, now_us);
   }
   return text;
 }
@@ -303,7 +304,7 @@ std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
 std::optional<Failure> CheckStatus(const StatusOptions& options) {
   if (!options.all || !options.check) return std::nullopt;
   return Failure{errors::kBadUsage, "--all and --check cannot be used together",
-                 "--check judges only this agent; --all shows which members are ready",
+                 "--check applies only to this agent; --all shows which members are ready",
                  "muster status --all"};
 }
 
@@ -334,20 +335,22 @@ const CommandText kStatusText = {"status", "",
                                  R"(  muster status
   muster status --check && echo fine        for scripts: exit code 3 if something is wrong
   muster status -o json
-  muster status --all                       ask every member, and print one row for each
+  muster status --all                       query every member, and print one row for each
 )",
-                                 R"(--check passes if:
-  - the agent is ready, and has joined or is the first of its cluster
-  - no stored data are missing, or were archived without a review
-  - it is not isolated and not on probation
-  - within 15 s, a member has reached it, and peers have confirmed its members, services and events
-  - no peer has had a different member list for 15 s
-Some problems are reported, but do not fail the check: a lost zone, a failing datastore, members
-that do not encrypt, and hosts that contact it with a different key.
+                                 R"(--check passes if all of the following are true:
+  - The agent is ready, and has joined a cluster or is its first member.
+  - No stored data is missing, and no archived data is waiting for review.
+  - The agent is neither isolated nor on probation (flap damping).
+  - In the last 15 s, a member has reached the agent, and peers have confirmed its members,
+    services and events.
+  - No peer has had a different member list for 15 s.
+Some problems are reported but do not fail the check: a lost zone, a failing datastore, members that
+do not encrypt, and hosts that connect with a different encryption key.
 
---all shows version, start, readiness, health, services and traffic of each member, and the sums. It
-needs no handler. The members have as long as for a query. The exit code is 0 if all members
-that are up have answered, ready or not; 4 if one is silent; else 1.
+--all shows the version, start time, readiness, health, services and traffic of each member,
+followed by the totals. It needs no handler, and has the same timeout as 'muster query'. The exit
+code is 0 if all members that are up respond, whether or not they are ready. It is 4 if a member
+does not respond in time, and 1 otherwise.
 )"};
 
 }  // namespace
@@ -358,7 +361,7 @@ CommandDef StatusCommand() {
       kStatusText,
       values,
       {{"--check", "", "print one line; exit code 3 if something is wrong", &values->check},
-       {"--all", "", "ask all members, and print one row for each", &values->all}},
+       {"--all", "", "query all members, and print one row for each", &values->all}},
       RunStatus,
       CheckStatus};
   command.overtime = [values] { return values->all ? kQueryOvertime : Duration::Zero(); };

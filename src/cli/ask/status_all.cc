@@ -43,7 +43,7 @@ std::string SummaryOfAll(const api::ClusterStatusAnswer& all) {
   }
   return absl::StrCat(
       Counted(std::ssize(all.members), "member"), ": ", all.answered, " answered, ", all.ready,
-      " ready     * this agent\nSums",
+      " ready     * this agent\nTotals",
       left_out.empty() ? "" : " without " + TerminalSafe(ListNames(left_out, kLeftOutNamesMax)),
       ": ", all.sums.services_up, " of ", Counted(all.sums.services, "service"),
       " up; traffic out ", FormatBytes(all.sums.bytes_out), ", in ",

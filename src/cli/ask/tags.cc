@@ -35,17 +35,18 @@ const CommandText kTagsSetText = {
     "tags set", "KEY=VALUE...", "set tags of this member",
     R"(  muster tags set role=db zone=a
 )",
-    R"(The other members see them at once. They persist across restarts, and override the tags of
-the agent's flags and config file until you remove them with 'muster tags rm'. Prints all tags.
+    R"(The other members see the change immediately. These tags persist across restarts, and
+override the tags from the agent's flags and config file until you remove them with
+'muster tags rm'. The command prints all tags of this member.
 )"};
 
 const CommandText kTagsRemoveText = {
     "tags rm", "KEY...", "remove tags of this member",
     R"(  muster tags rm role zone
 )",
-    R"(Removes tags set with 'muster tags set', and tags left over from an earlier run of the agent.
-A tag that a flag or the config file sets reverts to that value; remove it there.
-Prints the remaining tags.
+    R"(Removes tags that were set with 'muster tags set', and tags left over from an earlier agent
+process. A tag that is also set by a flag or the config file reverts to that value, so remove it
+there. The command prints the remaining tags.
 )"};
 
 }  // namespace

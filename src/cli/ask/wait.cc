@@ -96,8 +96,7 @@ WaitState FindCount(const Condition& condition, const Members& members) {
   }
   const auto count = static_cast<int64_t>(finding.about.size());
   finding.met = Holds(condition.comparison, count, condition.count);
-  finding.fact =
-      std::to_string(count) + (count == 1 ? " member is" : " members are") + " alive or suspect";
+  finding.fact = Counted(count, "member") + " alive or suspect";
   return finding;
 }
 
@@ -109,7 +108,7 @@ WaitState FindService(const Condition& condition, const api::ServicesAnswer& ser
   }
   const auto count = static_cast<int64_t>(finding.about.size());
   finding.met = Holds(condition.comparison, count, condition.count);
-  finding.fact = "'" + condition.name + "' is up " + Counted(count, "time");
+  finding.fact = "'" + condition.name + "' has " + Counted(count, "instance") + " up";
   return finding;
 }
 
@@ -179,8 +178,8 @@ Duration TimeLeft(Context& context, TimePoint start) {
 }
 
 Failure TimedOut(const Context& context, const std::string& text, const std::string& command) {
-  return {errors::kTimedOut, "'" + text + "' did not happen within " + FormatSpan(context.timeout),
-          "", "use a longer --timeout, or look at 'muster " + command + "'"};
+  return {errors::kTimedOut, "'" + text + "' was not met within " + FormatSpan(context.timeout), "",
+          "use a longer --timeout, or check 'muster " + command + "'"};
 }
 
 // Asks for `path` at each change, until `find` says that the condition holds.
@@ -219,10 +218,11 @@ Outcome WaitForView(Context& context, TimePoint start) {
 
 std::optional<Failure> CheckWait(const std::string& text) {
   if (ReadCondition(text)) return std::nullopt;
-  return BadValue("--for", text,
-                  "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
-                  "failed=NAME, left=NAME, agree",
-                  "use quotes, because a shell reads > itself: muster wait --for 'count>=3'");
+  return BadValue(
+      "--for", text,
+      "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
+      "failed=NAME, left=NAME, agree",
+      "use quotes, because the shell treats > as a redirection: muster wait --for 'count>=3'");
 }
 
 // Whether a list that lacks members can give a wrong result.
@@ -237,7 +237,7 @@ std::optional<Failure> WaitForRejoin(Context& context, TimePoint start, const st
   const auto lacks = [](const api::StatusAnswer& status) {
     const bool rejoins = status.join.state == "joining" && status.join.was_member.value_or(false) &&
                          status.state != "alone";
-    return std::string(rejoins ? "the agent has not joined its cluster again" : "");
+    return std::string(rejoins ? "the agent has not rejoined its cluster" : "");
   };
   return LongPoll(context, kStatusPath, TimeLeft(context, start), kLookEvery)
       .Until<api::StatusAnswer>(lacks, TimedOut(context, text, "status"))
@@ -285,7 +285,7 @@ Outcome RunWait(Context& context, const std::string& text) {
   }
 }
 
-const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a condition holds",
+const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a condition is met",
                                R"(  muster wait --for 'count>=3' --timeout 30s
   muster wait --for alive=web-1
   muster wait --for 'service=web>=2'
@@ -294,19 +294,19 @@ const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a conditio
 )",
                                R"(Conditions:
   count>=N          at least N members are alive or suspect; you can also use ==, <=, > and <
-  service=NAME>=N   the service is up at least N times; you can also use ==, <=, > and <
-  alive=NAME        the member is alive; 'suspect' is not enough; the name need not be known yet
-  failed=NAME       the member failed; if the name is unknown, the exit code is 3
-  left=NAME         the member left; if the name is unknown, the exit code is 3
-  agree             the agent has complete lists, and its peers have the same list of members
-Quote a condition that contains > or <. Otherwise the shell treats the rest as a file name.
-The NAME of a member can be its host id or its address.
-If the condition does not hold within --timeout (10s), the exit code is 4.
+  service=NAME>=N   at least N instances of the service are up; you can also use ==, <=, > and <
+  alive=NAME        the member is alive, not just suspect; it does not have to be known yet
+  failed=NAME       the member has failed; if the name is unknown, the exit code is 3
+  left=NAME         the member has left; if the name is unknown, the exit code is 3
+  agree             the agent is synchronized, and its peers have the same member list
+Quote a condition that contains > or <, or the shell treats it as a redirection. For the NAME of a
+member, you can also use its host id or address. If the condition is not met within --timeout
+(default: 10s), the exit code is 4.
 
 The command also waits for an agent that is not running yet, is restarting or was killed. If no
-agent answers by the end of --timeout, the exit code is 5.
+agent responds before --timeout expires, the exit code is 5.
 
-The result is printed on standard error. With -o json, the agent's answer is printed on standard
+The result is printed on standard error. With -o json, the agent's response is printed on standard
 output.
 )"};
 

@@ -59,10 +59,10 @@ std::string OthersSay(const api::EvidenceAnswer& evidence) {
   };
   const std::string names =
       evidence.reached_by.empty() ? "" : " (" + Joined(evidence.reached_by) + ")";
-  add(evidence.votes->silent, "got no answer");
+  add(evidence.votes->silent, "got no response");
   add(evidence.votes->reached, "reached it" + names);
   add(evidence.votes->unsure, "unsure");
-  add(evidence.votes->missing, "did not say");
+  add(evidence.votes->missing, "did not vote");
   return Joined(parts);
 }
 
@@ -84,8 +84,8 @@ void PrintEvidence(Output& output, const api::WhyAnswer& why) {
     return api::ParseTime(evidence.began).value_or(0);
   };
   bool is_complete = true;
-  Table table = {"TRIED BY", "SILENT SINCE", "LAST ANSWER",    "OUTCOME",
-                 "UDP",      "TCP",          "THROUGH OTHERS", "OTHERS SAY"};
+  Table table = {"TRIED BY", "OUTAGE BEGAN", "LAST RESPONSE",   "OUTCOME",
+                 "UDP",      "TCP",          "INDIRECT PROBES", "VOTES"};
   for (const api::EvidenceAnswer& evidence : why.evidence) {
     if (!output.is_wide() && began(evidence) < began(why.evidence.front()) - kSameFaultUs) {
       is_complete = false;
@@ -95,7 +95,8 @@ void PrintEvidence(Output& output, const api::WhyAnswer& why) {
                   evidence.outcome, Direct(evidence, "udp"), Direct(evidence, "tcp"),
                   ThroughOthers(evidence), OthersSay(evidence)});
   }
-  output.Data("\n" + table.Render(output, is_complete ? "" : "Earlier silences: use -o wide"));
+  output.Data("\n" +
+              table.Render(output, is_complete ? "" : "Use -o wide to include earlier outages."));
 }
 
 void PrintVerdict(Output& output, const api::WhyAnswer& why) {
@@ -106,11 +107,11 @@ void PrintVerdict(Output& output, const api::WhyAnswer& why) {
   for (const api::MemberStatus& accuser : why.missing) {
     output.DataLine("No evidence from " + TerminalSafe(accuser.name) + " (" +
                     TerminalSafe(accuser.status) +
-                    "), which reported it: it does not answer, or has restarted since");
+                    "), which reported the failure: it is not responding, or has restarted since");
   }
   if (why.not_asked) {
-    output.DataLine("Not asked: " + std::to_string(*why.not_asked) +
-                    " members that neither watch it nor gave its last verdict");
+    output.DataLine("Not queried: " + std::to_string(*why.not_asked) +
+                    " members that neither monitor it nor reported its last failure");
   }
   if (why.history_error) {
     output.DataLine("Changes from before this agent started are not known: " +
@@ -131,20 +132,25 @@ Outcome RunWhy(Context& context, const std::string& text) {
 const CommandText kWhyText = {
     "why", "NAME", "explain why a member failed, and who could not reach it",
     R"(  muster why db-2
-  muster why db-2 -o wide      include earlier silences
+  muster why db-2 -o wide      include earlier outages
   muster why db-2 -o json
   muster why 10.0.2.22         the member at this address: IP or IP:PORT
 )",
-    R"(The first line gives the cause. Then come the latest changes, and what each member has tried:
-  TRIED BY        a member that could not reach it
-  LAST ANSWER     when it last answered that member
-  UDP, TCP        probes without an answer, and what came back. TCP 'refused' means that the host
-                  is up, but its agent is not. 'accepted, then silent' means that the agent hangs.
-                  A firewall can refuse, too, and a proxy can accept for a host that is down.
-  THROUGH OTHERS  members that probed it on behalf of that member
-  OTHERS SAY      what the other members answered when they were asked
-Times are in UTC. The changes survive a restart of this agent. The command asks up to 512 members
-for their evidence, which is lost when they restart. If the name is unknown, the exit code is 3.
+    R"(The first line gives the cause. It is followed by the latest status changes, and by the
+probes that each member tried:
+  TRIED BY         a member that could not reach the target
+  LAST RESPONSE    when the target last responded to that member
+  UDP, TCP         the number of failed probes, and their result
+  INDIRECT PROBES  the members that probed the target on behalf of that member
+  VOTES            whether the other members that were consulted could reach the target
+
+The TCP result 'refused' means that the host is up, but its agent is not running. The result
+'accepted, then silent' means that the agent hangs. However, a firewall can also refuse connections,
+and a proxy can accept them for a host that is down.
+
+Times are in UTC. The status changes survive a restart of this agent. The command collects the probe
+results from up to 512 members, which lose them when they restart. If the name is unknown, the exit
+code is 3.
 )"};
 
 }  // namespace

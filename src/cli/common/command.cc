@@ -51,7 +51,8 @@ Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words) {
 
 void NoteIfVerb(Output& output, const std::string& command, const std::string& glob) {
   if (glob != "list" && glob != "ls" && glob != "show" && glob != "all") return;
-  output.Talk("note: '" + glob + "' is taken as a name; 'muster " + command + "' lists all");
+  output.Talk("note: '" + glob + "' is treated as a name; to list everything, run 'muster " +
+              command + "'");
 }
 
 ExitCode Conclude(Output& output, const Outcome& outcome) {

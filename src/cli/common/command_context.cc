@@ -24,7 +24,8 @@ namespace {
 
 // Few events follow the one that tells of the end.
 constexpr off_t kHistoryTailBytes = 65'536;
-constexpr const char* kSeeLog = "its log says why (for the service: sudo journalctl -u muster)";
+constexpr const char* kSeeLog =
+    "see its log for the reason (under systemd: sudo journalctl -u muster)";
 // How late an answer can be before the request times out.
 constexpr Duration kGrace = Duration::Millis(500);
 // Peers can begin to agree without a new version of this agent's view. A long poll would miss that,
@@ -61,7 +62,7 @@ Failure CannotReach(const Error& cause, const std::string& url) {
 
 Failure NotPermitted(const Error& cause, const std::string& url) {
   Failure failure(ExitCode::kNotPermitted,
-                  cause.During("not permitted to talk to the agent at " + url));
+                  cause.During("not permitted to connect to the agent at " + url));
   failure.root_may = url.starts_with("unix:");
   failure.remedy =
       failure.root_may
@@ -83,9 +84,10 @@ Failure FailureOfStatus(const absl::Status& status, const std::string& url, Dura
     case absl::StatusCode::kPermissionDenied:
       return NotPermitted(cause, url);
     case absl::StatusCode::kDeadlineExceeded:
-      return {ExitCode::kTimedOut,
-              cause.During("no answer from the agent at " + url + " within " + FormatSpan(timeout))
-                  .OrTry("use a longer --timeout, or look at the agent's log")};
+      return {
+          ExitCode::kTimedOut,
+          cause.During("no response from the agent at " + url + " within " + FormatSpan(timeout))
+              .OrTry("use a longer --timeout, or check the agent's log")};
     case absl::StatusCode::kCancelled:
       return {errors::kInterrupted, "interrupted", "", ""};
     default:
@@ -100,8 +102,8 @@ Failure FailureOfResponse(const api::Response& response, const std::string& url)
     return {
         exit,
         {errors::kNotAnAgent,
-         "the agent at " + url + " answered " + std::to_string(response.status),
-         "check that --agent is the address of a muster agent; with TLS, it is https://HOST:PORT"}};
+         "the agent at " + url + " responded with HTTP status " + std::to_string(response.status),
+         "check that --agent is the address of a Muster agent; for TLS, use https://HOST:PORT"}};
   }
   const api::ErrorText& sent = answer->error;
   const std::string& text = sent.message.empty() ? sent.code : sent.message;
@@ -137,7 +139,7 @@ std::string DescribeLastEnd(const std::string& folder) {
   if (stat(path.c_str(), &info) != 0 && errno != EACCES) return "";
   std::ifstream history;
   if (S_ISREG(info.st_mode)) history.open(path);
-  if (!history.is_open()) return std::string("if an agent has ended, ") + kSeeLog;
+  if (!history.is_open()) return std::string("if an agent has exited, ") + kSeeLog;
   history.seekg(std::max<off_t>(0, info.st_size - kHistoryTailBytes));
   api::EventAnswer last;
   for (std::string line; std::getline(history, line);) {
@@ -145,10 +147,10 @@ std::string DescribeLastEnd(const std::string& folder) {
     if (event && (event->type == "self.started" || event->type == "self.stopped")) last = *event;
   }
   if (last.type != "self.stopped") {
-    return std::string("the last agent was killed, or could not continue; ") + kSeeLog;
+    return std::string("the last agent process was killed or had a fatal error; ") + kSeeLog;
   }
   // Agents before 0.10.0 wrote several lines.
-  return "the last agent ended at " + last.time + ": " +
+  return "the last agent process exited at " + last.time + ": " +
          absl::StrReplaceAll(last.reason.value_or(""), {{"\n", "; "}});
 }
 
@@ -221,9 +223,9 @@ bool PauseForAgent(Context& context, TimePoint end) {
 }
 
 Failure StrangeAnswer(const Context& context, std::string_view path) {
-  return {errors::kStrangeAnswer, "cannot read the answer to " + std::string(path),
-          "the answer from " + context.transport.url() + " has an unknown format",
-          "check that --agent is a muster agent of the same version ('muster --version')"};
+  return {errors::kStrangeAnswer, "cannot parse the response to " + std::string(path),
+          "the response from " + context.transport.url() + " has an unknown format",
+          "check that --agent is a Muster agent of the same version ('muster --version')"};
 }
 
 std::string WithQuery(std::string path, api::StringMap parameters,
@@ -304,8 +306,8 @@ Result<api::Response> LongPoll::Next() {
     // More requests would come without a pause.
     return Failure{errors::kStrangeAnswer,
                    "the agent at " + context_.transport.url() + " does not wait for changes",
-                   "it answered at once, although nothing had changed",
-                   "check that --agent is a muster agent of the same version ('muster --version')"};
+                   "it responded immediately, although nothing had changed",
+                   "check that --agent is a Muster agent of the same version ('muster --version')"};
   }
   asked_at_ = context_.clock.Now();
   if (!version_) {
@@ -332,8 +334,8 @@ std::string Disagreement(const api::StatusAnswer& status) {
   }
   if (status.agreement.hears_nobody.value_or(false)) return kHearsNobody;
   if (status.fault) return status.fault->finding;
-  if (status.state == "searching") return "the agent is still looking for its peers";
-  if (status.state == "syncing") return "the agent is still fetching the lists of its peers";
+  if (status.state == "searching") return "the agent is still searching for its peers";
+  if (status.state == "syncing") return "the agent is still synchronizing with its peers";
   const std::vector<api::DifferingPeer>& differing = status.agreement.differing;
   std::string text =
       std::to_string(status.agreement.peers - static_cast<int64_t>(differing.size())) + " of " +
@@ -350,7 +352,7 @@ Result<Answer<api::StatusAnswer>> WaitForAgreement(Context& context, Duration li
   return poll.Until<api::StatusAnswer>(
       [](const api::StatusAnswer& status) { return status.agrees() ? "" : Disagreement(status); },
       {errors::kTimedOut, "the peers did not agree within " + FormatSpan(limit), "",
-       "wait longer, or look at 'muster status'"});
+       "wait longer, or check 'muster status'"});
 }
 
 }  // namespace muster::cli

@@ -20,7 +20,7 @@
 namespace muster::cli {
 
 // In place of "2 of 2 peers agree".
-inline constexpr char kHearsNobody[] = "no other member is heard, so none can agree";
+inline constexpr char kHearsNobody[] = "no peer is responding, so agreement is unknown";
 
 // Routes that several commands read.
 inline constexpr char kMembersPath[] = "/v1/members";

@@ -8,10 +8,12 @@ namespace muster::cli {
 
 void NearOptions::AddTo(CommandDef* command) {
   command->options.push_back(
-      {"--near", "", "only those in the zone of this host; all, if none of them is up", &is_asked});
-  command->options.push_back({"--near-min", "N",
-                              "as --near, but all if fewer than N are up in the zone of this host",
-                              CountSetter(&minimum)});
+      {"--near", "", "use only this host's zone; fall back to all zones if nothing is up in it",
+       &is_asked});
+  command->options.push_back(
+      {"--near-min", "N",
+       "like --near, but fall back to all zones if fewer than N are up in this host's zone",
+       CountSetter(&minimum)});
 }
 
 std::optional<Failure> NearOptions::Check() const {

@@ -26,7 +26,7 @@ std::vector<Novelty> Novelties() {
       {"/v1/services/", "/maintenance", "maintenance", "0.11.0"},
       {"/v1/sd/", "status=", "feed --status", "0.11.0"},
       {"/v1/owners/", "", "owners", "0.11.0"},
-      {"/v1/restart", "restore=", "restart --restore", "0.10.1"},
+      {"/v1/restart", "restore=", "restart --restore", "0.11.0"},
       {"/v1/queries", "", "query", "0.10.0"},
       {"/v1/status/all", "", "status --all", "0.10.0"},
       {"/v1/user-events/batch", "", "send --lines", "0.10.0"},
@@ -61,7 +61,7 @@ Failure ExplainOlderAgent(Failure failure, const std::string& url, const SentReq
     if (!sent.path.starts_with(each.path) || !has_part) continue;
     return {errors::kMemberTooOld,
             absl::StrCat("the agent at ", url, " is too old for 'muster ", each.command, "'"),
-            absl::StrCat("that needs Muster ", each.version,
+            absl::StrCat("this command requires Muster ", each.version,
                          " or later; 'muster status' shows the agent's version"),
             "install the new version on its host, and run 'sudo muster restart' there"};
   }

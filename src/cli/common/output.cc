@@ -219,8 +219,8 @@ std::string Table::Render(const Output& output, const std::string& summary, Fit 
     rows = cuts ? CutRows(std::move(rows), window.columns)
                 : FoldRows(std::move(rows), titles, has_titles, window.columns);
     if (cuts) {
-      below += fit == Fit::kScreen ? "\nCut to fit the window; -o wide without --watch shows all."
-                                   : "\nCut to fit the window; -o wide shows all.";
+      below += fit == Fit::kScreen ? "\nTruncated to fit; -o wide without --watch shows all."
+                                   : "\nTruncated to fit; -o wide shows all.";
     }
   }
   std::string text = Aligned(rows, output);

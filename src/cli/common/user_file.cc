@@ -29,7 +29,7 @@ Failure Unreadable(const UserFile& file, const std::string& what, int number) {
   if (number != EACCES) return failure;
   const passwd* const entry = getpwuid(geteuid());
   const std::string user = entry != nullptr ? entry->pw_name : std::to_string(geteuid());
-  failure.remedy = "let the user " + user + " read this file, and enter its folders";
+  failure.remedy = "give the user " + user + " read access to this file and its parent directories";
   failure.root_may = geteuid() != 0;
   return failure;
 }

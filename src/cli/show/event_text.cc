@@ -74,9 +74,12 @@ std::string DetailOfEvent(const api::EventAnswer& event, std::string_view line) 
   }
   if (event.detail && !event.to) return *event.detail;
   if (event.agreeing) return *event.agreeing ? "all peers agree" : "some peers differ";
-  if (event.isolated) return *event.isolated ? "hears nobody" : "hears others again";
+  if (event.isolated)
+    return *event.isolated ? "isolated from all other members" : "no longer isolated";
   if (event.probation) {
-    return *event.probation ? "the others treat this agent as failed until it is healthy" : "back";
+    return *event.probation
+               ? "other members treat this agent as failed until its network is healthy"
+               : "probation has ended";
   }
   if (event.health) return std::to_string(*event.health) + " (0 is good)";
   if (event.last_ran) return event.reason.value_or("") + "; it last ran at " + *event.last_ran;

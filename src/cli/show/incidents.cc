@@ -25,17 +25,17 @@ std::string ExplainIncident(const EventAnswer& event) {
   const std::string reason = event.reason.value_or("");
   static const std::map<std::string, std::string> kMeanings = {
       {"process gone",
-       "its agent is gone, or a firewall rejects its port: connections are refused"},
+       "connections are refused: its agent is not running, or a firewall rejects them"},
       {"process frozen",
-       "its agent is frozen, or a proxy hides that the host is down: connections are accepted, but "
-       "nobody answers"},
-      {"host unreachable", "the host is down, or cut off from the network"},
-      {"lossy", "its network lost 40 % of the packets or more"},
-      {"flapping", "it failed again soon after its return"},
-      {"no answer", "it did not answer"},
-      {"left by itself", "on purpose"},
-      {"forced to leave", "somebody used 'muster force-leave'"},
-      {"evicted", "somebody used 'muster force-leave --evict'"},
+       "connections are accepted but get no response: its agent is frozen, or the host is down "
+       "behind a proxy"},
+      {"host unreachable", "the host is down or unreachable"},
+      {"lossy", "its network lost 40% or more of its packets"},
+      {"flapping", "it failed again soon after recovering"},
+      {"no answer", "it did not respond"},
+      {"left by itself", "graceful shutdown"},
+      {"forced to leave", "removed with 'muster force-leave'"},
+      {"evicted", "evicted with 'muster force-leave --evict'"},
       {"replaced", "another host took over its name or address"},
   };
   const auto found = kMeanings.find(reason);
@@ -207,9 +207,8 @@ void Finder::Return(const EventAnswer& event) {
   if (!trouble.failure) {
     const size_t index =
         trouble.is_draining
-            ? Find("drained" + trouble.reason, trouble.begin_us, "wanted no new clients",
-                   trouble.reason.empty() ? "it was draining" : trouble.reason)
-            : Find("silent", trouble.begin_us, "did not answer, but came back in time",
+            ? Find("drained" + trouble.reason, trouble.begin_us, "was draining", trouble.reason)
+            : Find("silent", trouble.begin_us, "did not respond, but recovered in time",
                    "not reported as failed");
     AddOnce(event.member->name, &found_[index].members);
     End(index, now_us_);
@@ -279,7 +278,9 @@ void Finder::Started(const EventAnswer& event) {
   incident.end_us = now_us_;
   incident.end = last_ran ? Incident::End::kKnown : Incident::End::kNone;
   incident.members.push_back(event.member ? event.member->name + " (this agent)" : "this agent");
-  incident.what = !last_ran ? "started" : reason == "muster restart" ? "restarted" : "did not run";
+  incident.what = !last_ran                    ? "started"
+                  : reason == "muster restart" ? "restarted"
+                                               : "was not running";
   incident.why = stop_reason_ ? *stop_reason_ : reason;
   stop_reason_.reset();
   if (last_ran) start_ = found_.size();
@@ -290,7 +291,7 @@ void Finder::Started(const EventAnswer& event) {
 void Finder::TakeMember(const EventAnswer& event, const std::string& type) {
   if (event.from == "away" && event.to != "away") EndAbsence(event);
   if (type == "member.away") {
-    BeginAbsence(event, "was away", "a planned absence");
+    BeginAbsence(event, "was away", "planned downtime");
   } else if (type == "member.suspected") {
     Trouble& trouble = TroubleOf(*event.member);
     if (!trouble.failure) trouble.failure = CutOff(event);
@@ -347,13 +348,13 @@ void Finder::TakeService(EventAnswer event) {
 
 void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
   if (type == "self.isolated") {
-    Toggle(event, event.isolated.value_or(false), "was cut off",
-           "it heard no other member, so it showed all of them as failed");
+    Toggle(event, event.isolated.value_or(false), "was isolated",
+           "it received nothing from the other members, so it showed all of them as failed");
   } else if (type == "self.probation") {
-    Toggle(event, event.probation.value_or(false), "was kept out by the others",
-           "they had seen it fail again and again, or lose many packets");
+    Toggle(event, event.probation.value_or(false), "was on probation",
+           "the other members had seen it fail repeatedly or lose many packets");
   } else if (type == "agreement") {
-    Toggle(event, !event.agreeing.value_or(true), "Some members had another list of members", "");
+    Toggle(event, !event.agreeing.value_or(true), "Some members had a different member list", "");
   } else if (type == "store.failed" || type == "store.recovered") {
     EventAnswer store = event;
     store.type = "store";
@@ -363,7 +364,7 @@ void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
   } else if (type == "self.stopped") {
     stop_reason_ = event.reason.value_or("");
   } else if (type == "self.paused") {
-    Toggle(event, true, "stood still", event.reason.value_or(""));
+    Toggle(event, true, "was paused", event.reason.value_or(""));
     Incident& incident = found_[open_[type]];
     incident.begin_us = api::ParseTime(event.last_ran.value_or("")).value_or(now_us_);
     Toggle(event, false, "", "");
@@ -391,9 +392,8 @@ std::vector<Incident> Finder::Finish() {
     now_us_ = trouble.begin_us;
     Incident& incident =
         found_[trouble.is_draining
-                   ? Find("draining" + trouble.reason, now_us_, "wants no new clients",
-                          trouble.reason.empty() ? "it drains" : trouble.reason)
-                   : Find("suspect", now_us_, "does not answer", "")];
+                   ? Find("draining" + trouble.reason, now_us_, "is draining", trouble.reason)
+                   : Find("suspect", now_us_, "is not responding", "")];
     AddOnce(trouble.name, &incident.members);
     incident.end = Incident::End::kOpen;
   }
@@ -403,7 +403,7 @@ std::vector<Incident> Finder::Finish() {
     incident.what = "failed together";
 
     if (incident.members.size() * 2 > cluster_size_ && !incident.does_host_answer) {
-      incident.why += "; this agent was probably on the smaller side of a split network";
+      incident.why += "; this agent was probably on the smaller side of a network partition";
     }
   }
   std::stable_sort(found_.begin(), found_.end(),

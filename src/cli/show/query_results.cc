@@ -84,7 +84,7 @@ bool KeepExcerpt(const std::vector<std::string>& usual, ResultGroup* group) {
   const ptrdiff_t same = std::ranges::mismatch(rows, usual).in1 - rows.begin();
   const ptrdiff_t first = same < kMax ? 0 : std::min(same - 1, std::ssize(rows) - kMax);
   const ptrdiff_t rest = std::ssize(rows) - first - kMax;
-  if (first > 0) group->before = Counted(first, "line") + " as in the first answer";
+  if (first > 0) group->before = Counted(first, "line") + " as in the first response";
   if (rest > 0) group->after = Counted(rest, "more line");
   rows = std::vector<std::string>(rows.begin() + first, rows.begin() + first + kMax);
   return true;
@@ -113,7 +113,7 @@ bool FitsARow(const ResultGroup& group, const Output& output) {
 std::string InParentheses(const std::string& note) { return note.empty() ? "" : "(" + note + ")"; }
 
 Table ResultTable(const std::vector<ResultGroup>& groups) {
-  Table table = {"COUNT", "MEMBERS", "RESULT", "ANSWER"};
+  Table table = {"COUNT", "MEMBERS", "RESULT", "RESPONSE"};
   for (const ResultGroup& group : groups) {
     std::vector<std::string> parts = group.rows;
     for (const std::string& note : {group.after, group.said->detail}) {
@@ -220,7 +220,7 @@ std::string QueryResults::Render(const Output& output, const std::string& summar
 
   std::string below = summary;
   if (is_cut) below += "\nShortened; -o wide shows all names and lines.";
-  if (has_binary) below += "\n-o jsonl has all bytes of a binary answer.";
+  if (has_binary) below += "\n-o jsonl prints binary responses in full.";
   if (is_table) return ResultTable(groups).Render(output, below);
   std::string text;
   for (const ResultGroup& group : groups) text += ResultBlock(group, output, columns);
