@@ -7,6 +7,8 @@ import unittest
 
 from browser import Browser
 from page_test import HEADLINE
+from page_test import INCIDENTS
+from page_test import MEMBERS
 from page_test import TRUST
 from tests.harness import agents
 from tests.harness import programs
@@ -49,25 +51,31 @@ class AgentsTest(unittest.TestCase):
     @timing.test(limit=0.5)
     def test_what_it_says(self):
         self.open(1)
-        self.expect(r"All 7 members are up\.", "All 6 members that it hears agree")
+        self.expect(r"All 7 members are up\.", "All 6 peers .* agree")
         with self.assertRaisesRegex(RuntimeError, "TrustedHTML"):  # the agent sends the policy
             self.browser.run("document.body.innerHTML = 'x'")
+        self.assertIn(f"n2 alive {address(2)}:7946 zone=a", self.browser.run(MEMBERS))
         self.hosts[7].kill()
-        self.expect(r"n7 failed at .* Its process is gone\. 6 others are up\.")
+        self.expect(r"n7 failed at .* Connections to its agent are refused\. "
+                    r"6 other members are up\.")
         self.forget(7)
         self.expect(r"All 6 members are up\.")
         self.hosts[6].agent.send_signal(signal.SIGSTOP)
-        self.expect(r"n6 failed at .* Its process is frozen\. .*proxy.* 5 others are up\.")
+        self.expect(r"n6 failed at .* its agent does not respond\. 5 other members are up\.")
         self.forget(6)
         self.expect(r"All 5 members are up\.")
         self.split(f"{address(1)}-{address(3)}", f"{address(4)}-{address(5)}")
-        self.expect(r"All 2 members in zone b failed at .* Their hosts are unreachable\. "
-                    r"3 others are up\.")
+        self.expect(r"All 2 members in zone b failed at .* Their agents are unreachable\. "
+                    r"3 other members are up\.")
         self.open(4)
-        self.expect(r"All 3 members in zone a failed at .* Or n4 is on the cut-off side\. "
-                    r"2 others are up\.", "^This page may be wrong")
+        self.expect(r"All 3 members in zone a failed at .* n4 itself may be cut off .* "
+                    r"2 other members are up\.", "^This view may be wrong")
         self.heal()
         self.expect(r"All 5 members are up\.")
+        self.hosts[2].succeeds("restart")
+        self.assertTrue(self.browser.wait(rf"/n2\s+restarted/.test({INCIDENTS})"))
+        self.hosts[4].succeeds("restart")
+        self.assertTrue(self.browser.wait(rf"/this agent\s+restarted on req/.test({INCIDENTS})"))
 
     def open(self, number):
         agents.wait_for(lambda: self.hosts[number].why_not("live"))

@@ -89,7 +89,8 @@ class Story:
         states = ("alive", "suspect", "failed", "leaving", "left")
         counts = {state: sum(each["status"] == state for each in members) for state in states}
         peers = counts["alive"] - 1
-        return {"name": next(iter(self.members)), "cluster": "prod", "members": counts,
+        own = next(iter(members))
+        return {"name": own["name"], "id": own["id"], "cluster": "prod", "members": counts,
                 "view": {"version": str(len(self.events) + 1)},
                 "agreement": {"peers": peers, "agreeing": peers, "differing": []},
                 "findings": [],
@@ -223,13 +224,30 @@ def isolated():
 def restarted():
     """The agent itself did not run for a while, and a member crashed and came back at once."""
     story = datacentre()
-    story.own(200, "self.started", reason="after a crash", last_ran=iso(story.start - 320))
+    story.own(200, "self.started", reason="it was killed, or it crashed",
+              last_ran=iso(story.start - 320))
     for name in story.members:
         story.members[name]["status"] = None
         story.change(199, name, "alive", kind="joined")
     story.change(60, "db-b2", "alive", kind="restarted")
     story.own(50, "self.isolated", isolated=True)
     story.own(20, "self.isolated", isolated=False)
+    return story
+
+
+def upgraded():
+    """`muster restart` on the agent, while db-b2 is failed."""
+    story = datacentre()
+    story.fail(300, "db-b2", "process gone")
+    story.own(103, "self.stopped", reason="it was stopped")
+    own, *others = story.members.values()
+    own["since"] = iso(story.start - 100)
+    story.own(100, "self.started", member=own, reason="muster restart",
+              last_ran=iso(story.start - 103))
+    for member in others:
+        status, member["status"] = member["status"], None
+        story.change(99, member["name"], status, member["reason"], kind="joined")
+        story.events[-1]["known"] = status == "alive"
     return story
 
 

@@ -14,7 +14,7 @@ function chooseTag({ story, wanted }) {
   const by = $('by');
   if (by.story === story.sorted) return by.value; // no news
   by.story = story.sorted;
-  const values = {};
+  const values = Object.create(null); // a tag can be named "constructor"
   for (const { tags } of story.sorted) {
     for (const key of Object.keys(tags)) (values[key] ??= new Set()).add(tags[key]);
   }
@@ -44,7 +44,7 @@ function layOut(view, key) {
     parts(each, from, to).some(([state]) => state !== 'left') &&
     [each.name, ...Object.values(each.tags)].some((text) => text.toLowerCase().includes(find)));
   for (const member of members) {
-    const value = member.tags[key] ?? '';
+    const value = Object.hasOwn(member.tags, key) ? member.tags[key] : '';
     if (!groups.has(value)) groups.set(value, []);
     groups.get(value).push(member);
   }
@@ -56,8 +56,7 @@ function layOut(view, key) {
   };
   for (const [value, all] of [...groups].sort(([a], [b]) => collator.compare(a, b))) {
     const failed = all.filter((each) => story.stateAt(each, mark ?? to) === 'failed').length;
-    const text = failed ? `${failed === all.length ? 'all' : `${failed} of`} ${all.length} failed`
-      : many(all.length, 'member');
+    const text = failed ? `${failed} of ${all.length} failed` : many(all.length, 'member');
     if (key) add({ height: 26, heading: `${clip(key, 20)} ${clip(value || '-')}`, text });
     const isSmall = members.length <= FEW;
     const some = isSmall || open.has(value) ? all
@@ -68,7 +67,7 @@ function layOut(view, key) {
         state: story.stateAt(member, mark ?? to) });
     }
     const rest = all.length - some.length;
-    if (rest) add({ height: 18, text: `${many(rest, 'member')} steady`, value, state: 'steady' });
+    if (rest) add({ height: 18, text: many(rest, 'stable member'), value, state: 'steady' });
   }
   return [rows, height];
 }
@@ -83,7 +82,7 @@ function drawNames(rows, { open, show, draw }) {
   fill($('names'), named.map((row) => [row.y, row.heading, row.text, row.state, room]), () =>
     named.map(({ y, height, heading, text, short = text, state, member, value }) => {
       const onclick = () => (member ? show(member) : draw(open.add(value)));
-      const node = heading ? h('h2', {}, heading, h('small', {}, text))
+      const node = heading ? h('h3', {}, heading, h('small', {}, text))
         : h('button', { type: 'button', className: state, title: text, onclick }, short);
       node.style.top = `${y}px`;
       node.style.height = `${height}px`;

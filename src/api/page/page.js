@@ -2,8 +2,9 @@
 // only ever become text nodes.
 
 import { drawChart } from './chart.js';
+import { drawMembers } from './members.js';
 import { $, fill, h, showMember, showMembers, showRetained } from './panel.js';
-import { Story, clip, headline, many, utc } from './story.js';
+import { Story, clip, headline, many, number, utc } from './story.js';
 
 const SPANS = { '10m': ['10 minutes', 10], '1h': ['hour', 60], '6h': ['6 hours', 360],
   '1d': ['day', 1440], '7d': ['week', 10_080] };
@@ -148,29 +149,27 @@ function say({ tone, lead, rest = '', aside = '' }, ...trust) {
 
 // How far one can trust this host.
 function trust({ isIsolated, hasLostMost }) {
-  const { name, cluster, agreement: { peers }, findings } = status;
+  const { name, cluster, agreement: { peers, agreeing }, findings } = status;
   const warning = reads.status.warning ?? reads.services.warning;
-  const line = ['Seen by ', { b: clip(name) }, ` in cluster ${clip(cluster)}. `];
+  const line = ['This is the view of ', { b: clip(name) }, ` in cluster ${clip(cluster)}. `];
   if (isIsolated || hasLostMost) {
-    line.unshift({ b: 'This page may be wrong. ' }, isIsolated
-      ? 'Look at the page of another member. '
-      : 'Compare it with the page of a member that is missing here. ');
+    line.unshift({ b: 'This view may be wrong. ' }, isIsolated
+      ? 'Compare it with the web UI of another member. '
+      : 'Compare it with the web UI of a member that is listed as failed. ');
   }
   if (still !== null) {
-    line.unshift({ b: `This was at ${utc(still, 0)}. ` });
+    line.unshift({ b: `Showing the cluster as of ${utc(still, 0)}. ` });
   } else if (findings.length > 0) {
     // The headline reports an isolation whose cause is unknown.
     const [{ code, finding }] = findings;
-    if (!(isIsolated && code === 'isolated')) line.push({ b: 'It has a problem: ' }, `${finding}.`);
+    if (!(isIsolated && code === 'isolated')) {
+      line.push({ b: 'This agent has a problem: ' }, `${finding}.`);
+    }
   } else if (warning && !isIsolated && !hasLostMost) {
     line.push({ b: 'Warning: ' }, `${warning}.`);
-  } else if (peers > 0) {
-    line.push(peers === 1 ? 'The other member agrees.'
-      : `All ${many(peers, 'member')} that it hears agree.`);
-  }
-  if (size() > MANY) {
-    line.push({ b: ' This page shows only a part: ' },
-      `above ${MANY} members, it has services only for the member that you open.`);
+  } else if (peers > 0 && agreeing === peers) {
+    line.push(peers === 1 ? 'Its peer agrees with it.'
+      : `All ${number(peers)} peers that it is in contact with agree.`);
   }
   return line;
 }
@@ -193,21 +192,40 @@ function drawRows(id, all, textsOf, build) {
   const rest = all.length - shown.length;
   fill($(id), [texts, rest], () => {
     const lines = shown.map((each, index) => build(texts[index], each));
-    if (rest) lines.push(h('li', {}, button(`${rest} more`, () => draw(open.add(id)))));
+    if (rest) lines.push(h('li', {}, button(`Show ${rest} more`, () => draw(open.add(id)))));
     return lines;
   });
 }
 
+function drawNote(id, text) {
+  fill($(id), text, () => [h('li', { className: 'none' }, text)]);
+}
+
 function drawIncidents(all, t) {
-  const none = `No failure in the last ${SPANS[$('span').value][0]}.`;
-  if (!all.length) fill($('incidents'), none, () => [h('li', { className: 'none' }, none)]);
-  else {
-    drawRows('incidents', all, (each) => [utc(each.t, t), each.who, each.what, each.outcome],
-      ([time, who, what, outcome], { members, isOpen, t: at }) =>
-        h('li', { className: isOpen ? 'open' : '' },
-          h('a', { href: link(at + 1000), title: 'Show this moment' }, time),
-          members.length ? button(who, () => showMembers(members, tools)) : h('b', {}, who),
-          h('span', {}, what), h('em', {}, outcome)));
+  if (!all.length) {
+    drawNote('incidents', `No incidents were recorded in the last ${SPANS[$('span').value][0]}.`);
+    return;
+  }
+  const when = (each) => (each.isLate ? `by ${utc(each.t, t)}` : utc(each.t, t));
+  drawRows('incidents', all, (each) => [when(each), each.who, each.what, each.outcome],
+    ([time, who, what, outcome], { members, isOpen, t: at }) =>
+      h('li', { className: isOpen ? 'open' : '' },
+        h('a', { href: link(at + 1000), title: 'Show the cluster at this time' }, time),
+        members.length ? button(who, () => showMembers(members, tools)) : h('b', {}, who),
+        h('span', {}, what), h('em', {}, outcome)));
+}
+
+function drawServices() {
+  if (still !== null) {
+    drawNote('services', 'Services are shown only in the live view.');
+  } else if (size() > MANY) {
+    drawNote('services', `Services are not listed for clusters of more than ${number(MANY)} ` +
+      'members. Select a member to see its services.');
+  } else if (!services.length) {
+    drawNote('services', 'No services are registered.');
+  } else {
+    drawRows('services', story.services(services), (row) => row, ([who, counts, lost]) =>
+      h('li', { className: 'open' }, h('b', {}, who), h('span', {}, counts), h('em', {}, lost)));
   }
 }
 
@@ -216,19 +234,20 @@ function draw() {
   const refusal = reads.status.refusal ?? reads.services.refusal;
   const isLost = (still === null || !story) && Date.now() - heard > LOST_MS;
   $('picture').hidden = isLost || refusal || !story;
-  const wantsToken = /(takes a|know this) token$/.test(refusal?.message);
+  const wantsToken = refusal?.cause === 'bad_token' ||
+    /must send a token$/.test(refusal?.message);
   $('login').hidden = !wantsToken;
   if (wantsToken) {
-    say({ tone: 'lost', lead: 'The agent wants a token.' }, sessionStorage.token
-      ? 'It does not know this one.' : 'Enter one from its file of --http-tokens.');
+    say({ tone: 'lost', lead: 'The agent requires a token.' }, sessionStorage.token
+      ? 'This token is not valid.' : "Enter a token from the agent's --http-tokens file.");
   } else if (refusal) {
-    say({ tone: 'lost', lead: 'The agent refuses to answer.' },
+    say({ tone: 'lost', lead: 'The agent rejected the request.' },
       `${refusal.message}. ${refusal.hint ?? ''}`);
   } else if (isLost) {
-    say({ tone: 'lost', lead: `No answer from ${clip(status?.name ?? 'the agent')}`,
+    say({ tone: 'lost', lead: `No response from ${clip(status?.name ?? 'the agent')}`,
       rest: `since ${utc(heard + skew, now())}.` },
-    'This page shows nothing old. It goes on asking. Check that the agent runs, and that this ',
-    'computer can reach it.');
+    'The cluster is hidden because the data may be stale. This page retries automatically. ',
+    'Check that the agent is running and that this computer can reach it.');
   } else if (story) {
     drawPicture(still ?? now());
   }
@@ -242,17 +261,20 @@ function drawPicture(t) {
     moment.isIsolated = status.isolated;
     moment.lostZones = status.lost_zones;
     moment.hasLostMost ||= Boolean(status.warning) && (status.isolated || !status.fault);
+  } else {
+    moment.isBlind ||= !story.stateAt(story.members.get(status.id), t);
   }
   if (found.story !== story.sorted || t - found.t > 10_000) {
     found = { story: story.sorted, t, all: story.incidents(from, t), open: story.incidents(t, t) };
   }
   say(headline(moment, found.open, clip(status.name), t, services), ...trust(moment));
   drawIncidents(found.all, t);
-  drawRows('services', story.services(services), (row) => row, ([who, counts, lost]) =>
-    h('li', { className: 'open' }, h('b', {}, who), h('span', {}, counts), h('em', {}, lost)));
+  drawServices();
+  drawMembers({ story, t, isPast: still !== null, draw,
+    show: (id) => showMember(story.members.get(id), tools) });
   under = drawChart({ story, from, to, mark: still, wanted: query.get('by'), open, draw,
     find: $('find').value.trim().toLowerCase(), show: (member) => showMember(member, tools) });
-  $('moment').textContent = still === null ? 'Link to this moment' : 'Back to now';
+  $('moment').textContent = still === null ? 'Link to this point in time' : 'Back to the live view';
   $('moment').href = still === null ? link(t) : location.pathname;
 }
 
@@ -277,15 +299,15 @@ $('lines').onmousemove = (event) => {
   const [member, t] = under(event);
   $('tip').hidden = !member;
   if (!member) return;
-  $('tip').textContent = `${clip(member.name)}: ${story.stateAt(member, t) ?? 'not here'}`;
+  $('tip').textContent = `${clip(member.name)}: ${story.stateAt(member, t) ?? 'not listed'}`;
   $('tip').style.transform = `translate(${event.clientX + 12}px, ${event.clientY + 14}px)`;
 };
 $('lines').onmouseleave = () => { $('tip').hidden = true; };
 document.onvisibilitychange = draw;
 
 if (Number.isNaN(still)) {
-  say({ tone: 'lost', lead: `'${clip(query.get('at'))}' is not a time.` },
-    'Write it as 2026-12-22T11:09:36Z.');
+  say({ tone: 'lost', lead: `'${clip(query.get('at'))}' is not a valid time.` },
+    'Use the format 2026-12-22T11:09:36Z.');
 } else {
   follow('status', readStatus);
   if (still === null) {

@@ -2,13 +2,18 @@
 
 const TOGETHER_MS = 10_000; // failures that are closer than this are one incident
 const NAMES_MAX = 4; // more members than this are counted, not named
-const WORDS = { failed: 'failed', suspect: 'was silent, but recovered in time', left: 'left',
-  away: 'went away, as planned' };
+const WORDS = { failed: 'failed', suspect: 'was briefly unresponsive', left: 'left',
+  away: 'began planned downtime' };
+// A `reason` names the likely cause. These tables say only what the members observed.
+const OBSERVED = { 'process gone': 'connection refused', 'process frozen': 'connected, no response',
+  'host unreachable': 'agent unreachable', 'no answer': 'no response', lossy: 'packet loss',
+  'left by itself': 'graceful shutdown' };
 const CAUSES = {
-  'process gone': ['Its process is gone.', 'Their processes are gone.'],
-  'process frozen': ['Its process is frozen. Behind a proxy, its host may be down.',
-    'Their processes are frozen. Behind a proxy, their hosts may be down.'],
-  'host unreachable': ['Its host is unreachable.', 'Their hosts are unreachable.'],
+  'process gone': ['Connections to its agent are refused.',
+    'Connections to their agents are refused.'],
+  'process frozen': ['Its port accepts connections, but its agent does not respond.',
+    'Their ports accept connections, but their agents do not respond.'],
+  'host unreachable': ['Its agent is unreachable.', 'Their agents are unreachable.'],
 };
 
 export const collator = new Intl.Collator('en', { numeric: true });
@@ -19,7 +24,9 @@ const isUp = (state) => state === 'alive' || state === 'suspect';
 // Cuts the middle: names of hosts often differ only at one end.
 export const clip = (text, max = 40) =>
   (text.length > max ? `${text.slice(0, max / 2)}\u2026${text.slice(-max / 2)}` : text);
-export const many = (count, noun) => `${numbers.format(count)} ${noun}${count === 1 ? '' : 's'}`;
+export const number = (count) => numbers.format(count);
+export const many = (count, noun) => (count === 1 ? `1 ${noun}` : `${number(count)} ${noun}s`);
+export const explain = (reason) => OBSERVED[reason] ?? reason;
 
 // Cuts long names where they are like their neighbours in the list: first the end, then the start.
 export function shorten(names, max) {
@@ -54,9 +61,11 @@ export function clock(time, now) {
 
 export const utc = (time, now) => `${clock(time, now)} UTC`;
 const minute = (time, now) => `${clock(time, now).slice(0, -3)} UTC`;
+const when = (time, isLate, now) => `${isLate ? 'at or before' : 'at'} ${minute(time, now)}`;
 
 export function duration(ms) {
-  const seconds = Math.max(1, Math.round(ms / 1000));
+  if (ms < 1000) return '< 1 s';
+  const seconds = Math.round(ms / 1000);
   if (seconds < 100) return `${seconds} s`;
   return seconds < 5400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
@@ -121,15 +130,26 @@ export class Story {
       const t = Date.parse(event.time);
       if (event.type.startsWith('member.')) this.#change(event, t);
       else if (!event.service) this.own.push({ ...event, t, ran: Date.parse(event.last_ran) });
+      // The agent reports no member events for its own start.
+      if (event.type === 'self.started' && event.member) {
+        const isRestart = Boolean(event.last_ran);
+        this.#member(event.member).changes.push({ t, from: isRestart ? 'alive' : null, to: 'alive',
+          by: [], isRestart, isOwn: true });
+      }
     }
   }
 
-  #change({ type, member, from = null, to = null, reason, by = [] }, t) {
+  // `isLate`: the agent did not see this change happen, so it may have happened before `t`.
+  #change({ type, member, from = null, to = null, reason, unconfirmed, known, by = [] }, t) {
     const { changes } = this.#member(member);
     const isRestart = type === 'member.restarted';
     if (from === to && !isRestart) return;
     if (changes.at(-1)?.isGuess && changes.at(-1).to === to) changes.pop();
-    changes.push({ t, from, to, reason, by, isRestart });
+    const isLate = from === null;
+    // After its own restart, the agent reports every member again.
+    if (isLate && changes.at(-1)?.to === to) return;
+    changes.push({ t, from: known ? 'alive' : from, to, reason, unconfirmed, by, isRestart,
+      isLate });
   }
 
   // The list of GET /v1/members. It also tells what the history does not know.
@@ -144,7 +164,7 @@ export class Story {
       const { t = 0, to = null } = changes.at(-1) ?? {};
       if (to === each.status) continue;
       changes.push({ t: Math.max(t, Date.parse(each.since)), from: to, to: each.status,
-        reason: each.reason, by: [], isGuess: true });
+        reason: each.reason, unconfirmed: each.unconfirmed, by: [], isGuess: true, isLate: true });
     }
   }
 
@@ -173,6 +193,7 @@ export class Story {
     const falls = [];
     for (const member of this.members.values()) {
       member.changes.forEach((change, index) => {
+        if (change.isOwn) return; // see #ownIncidents
         const next = member.changes[index + 1];
         const end = next?.t <= to ? next : null;
         const kind = change.isRestart ? 'restart' : change.to;
@@ -228,34 +249,43 @@ export class Story {
     const isOpen = kind === 'failed' && falls.some((fall) => !fall.end);
     const count = `${common?.isWhole ? 'all ' : ''}${many(members.length, 'member')}`;
     const who = common ? `${count} in ${common.text}` : name(members);
-    const incident = { t: falls.at(flaps ? -1 : 0).t, members, reasons, common, who, isOpen };
-    if (kind === 'restart') {
-      return { ...incident, what: 'restarted, after an upgrade or a crash', outcome: '' };
-    }
-    const cause = reasons.length ? `: ${reasons.join(', ')}` : '';
+    const { t, isLate } = falls.at(flaps ? -1 : 0);
+    const incident = { t, isLate, members, reasons, common, who, isOpen };
+    if (kind === 'restart') return { ...incident, what: 'restarted', outcome: '' };
     const isPlanned = kind === 'left' || kind === 'away';
     const times = falls.filter((fall) => fall.kind === kind).length;
-    const what = `${WORDS[kind]}${flaps && times > 1 ? `, ${times} times` : ''}${cause}`;
-    incident.what = `${what}${by.length && !isPlanned ? `. Noticed by ${name(by)}` : ''}`;
-    incident.outcome = isOpen ? 'still down' : isPlanned ? '' : 'removed';
-    if (back.length && !flaps) incident.outcome = `${back.length} of ${falls.length} are back`;
+    incident.what = [WORDS[kind], flaps && times > 1 && ` ${times} times`,
+      reasons.length && `: ${reasons.map(explain).join('; ')}`,
+      falls.every((fall) => fall.unconfirmed) && ' (unconfirmed)',
+      by.length && !isPlanned && `. Reported by ${name(by)}`].filter(Boolean).join('');
+    incident.outcome = isOpen ? 'still failed' : isPlanned ? '' : 'removed';
+    if (back.length && !flaps) incident.outcome = `${back.length} of ${falls.length} recovered`;
     if (back.length === falls.length) {
       const longest = Math.max(...back.map((fall) => fall.end.t - fall.t));
-      incident.outcome = `back after ${duration(longest)}`;
+      const isMeasured = !back.some((fall) => fall.isLate || fall.end.isLate);
+      incident.outcome = isMeasured ? `back after ${duration(longest)}` : 'back again';
     }
     return incident;
   }
 
   #ownIncidents(from, to) {
-    const row = (t, end, what) => ({ t, members: [], who: 'this agent', what, isOpen: !end,
-      outcome: end ? `for ${duration(end - t)}` : 'until now' });
-    const rows = this.blind(from, to).map(({ t, ran, type }) =>
-      row(ran, t, type === 'self.paused' ? 'stood still' : 'did not run'));
+    const row = (t, what, outcome, isOpen = false) =>
+      ({ t, members: [], who: 'this agent', what, outcome, isOpen });
+    const rows = this.blind(from, to).map(({ t, ran, type, reason }) => {
+      const gap = duration(t - ran);
+      if (type === 'self.paused') return row(ran, `was paused: ${reason}`, `for ${gap}`);
+      // Unless the agent recorded its stop, `ran` is only the last time it is known to have run.
+      const isMeasured = t - ran < 1000 ||
+        this.own.some((each) => each.type === 'self.stopped' && each.t === ran);
+      return row(t, reason === 'muster restart' ? 'restarted on request' : `restarted: ${reason}`,
+        isMeasured ? `down for ${gap}` : `down for up to ${gap}`);
+    });
     const cuts = this.own.filter((each) => each.type === 'self.isolated' && each.t <= to);
     cuts.forEach((each, index) => {
       const end = cuts[index + 1]?.t;
       if (!each.isolated || (end ?? to) < from) return;
-      rows.push(row(each.t, end, 'heard no other member'));
+      const outcome = end ? `for ${duration(end - each.t)}` : 'ongoing';
+      rows.push(row(each.t, 'was isolated from all other members', outcome, !end));
     });
     return rows;
   }
@@ -267,11 +297,11 @@ function aboutZones(lost, { failed, away }, now) {
   const inside = [...failed, ...away].filter((each) => zones.includes(each.tags.zone));
   const count = lost.reduce((sum, each) => sum + each.members, 0);
   const place = zones.length > NAMES_MAX ? many(zones.length, 'zone')
-    : `zone${zones.length > 1 ? 's' : ''} ${join(zones)}`;
+    : `${zones.length > 1 ? 'zones' : 'zone'} ${join(zones)}`;
   const last = Math.max(...lost.map((each) => Date.parse(each.since)));
   const who = `${inside.length > count ? 'The last' : 'All'} ${many(count, 'member')}`;
-  return { count, lead: `${who} in ${place} failed`,
-    when: `${zones.length > 1 ? 'by' : 'at'} ${minute(last, now)}.`,
+  const isLate = zones.length > 1 || inside.some((each) => each.changes.at(-1).isLate);
+  return { count, lead: `${who} in ${place} failed`, time: `${when(last, isLate, now)}.`,
     reasons: [...new Set(inside.map((each) => each.changes.at(-1).reason))] };
 }
 
@@ -279,44 +309,51 @@ function aboutZones(lost, { failed, away }, now) {
 // that go on at this moment, and `agent` is the agent's own name.
 function aboutMembers({ failed, suspect, away, up, ...moment }, open, agent, now) {
   const say = (tone, lead, rest = '', aside = '') => ({ tone, lead, rest, aside });
-  const others = (count) => `${many(count, 'other')} ${count === 1 ? 'is' : 'are'} up.`;
-  if (moment.isBlind) return say('doubt', `${agent} did not run`, 'then, so it saw nothing.');
-  if (moment.isIsolated) return say('doubt', `${agent} hears no other member.`,
-    'It is cut off, or all others are down.');
+  const others = (count) =>
+    (count === 1 ? '1 other member is up.' : `${number(count)} other members are up.`);
+  if (moment.isBlind) return say('doubt', `${agent} has no data`, 'for this point in time.');
+  if (moment.isIsolated) {
+    return say('doubt', `${agent} cannot reach any other member.`,
+      'Either it is isolated, or all other members are down.');
+  }
   if (moment.lostZones) {
-    const { count, lead, when, reasons } = aboutZones(moment.lostZones, { failed, away }, now);
-    const cause = reasons.length === 1 && CAUSES[reasons[0]]?.[1];
-    const rest = [when, moment.hasLostMost ? `Or ${agent} is on the cut-off side.` : cause,
-      failed.length > count && `${many(failed.length - count, 'other')} failed, too.`];
+    const { count, lead, time, reasons } = aboutZones(moment.lostZones, { failed, away }, now);
+    const cause = moment.hasLostMost ? `${agent} itself may be cut off by a network partition.`
+      : reasons.length === 1 && CAUSES[reasons[0]]?.[1];
+    const rest = [time, cause,
+      failed.length > count && `${many(failed.length - count, 'other member')} also failed.`];
     return say(moment.hasLostMost ? 'doubt' : 'bad', lead, rest.filter(Boolean).join(' '),
       others(up));
   }
   if (moment.hasLostMost) {
-    return say('doubt', `${failed.length} of ${failed.length + up} members are missing.`,
-      `Either they failed, or ${agent} is on the cut-off side.`);
+    const total = number(failed.length + up);
+    return say('doubt', `${number(failed.length)} of ${total} members are unreachable.`,
+      `Either they failed, or ${agent} is cut off by a network partition.`);
   }
   if (failed.length) {
     const [worst] = open.filter((each) => each.members.length)
       .sort((a, b) => b.members.length - a.members.length);
     const count = worst.members.length;
-    const when = `at ${minute(worst.t, now)}`;
+    const time = when(worst.t, worst.isLate, now);
     if (count === failed.length) {
       const cause = worst.reasons.length === 1 && CAUSES[worst.reasons[0]]?.[count === 1 ? 0 : 1];
       const who = worst.who.replace(/^all /, 'All ');
-      return say('bad', `${who} failed`, `${when}. ${cause || ''}`, others(up));
+      return say('bad', `${who} failed`, `${time}. ${cause || ''}`, others(up));
     }
     const place = worst.common ? `, all in ${worst.common.text}` : '';
     return say('bad', `${name([...failed].sort(byName))} failed.`,
-      count > 1 ? `${count} of them fell together ${when}${place}.` : '', others(up));
+      count > 1 ? `${count} of them failed ${time}${place}.` : '', others(up));
   }
   if (suspect.length) {
-    const [does, it] = suspect.length === 1 ? ['does', 'It'] : ['do', 'They'];
-    return say('warn', `${name(suspect)} ${does} not answer`, `now. ${it} may still recover.`,
-      others(up - suspect.length));
+    const [lead, rest] = suspect.length === 1
+      ? [`${name(suspect)} is not responding.`, 'It may still recover.']
+      : [`${name(suspect)} are not responding.`, 'They may still recover.'];
+    return say('warn', lead, rest, others(up - suspect.length));
   }
-  return up === 1 ? say('good', `${agent} is up`, 'and is the only member.')
-    : say('good', `All ${many(up, 'member')}`, 'are up.',
-      away.length ? `${name(away)} ${away.length === 1 ? 'is' : 'are'} away.` : '');
+  const absent = away.length === 1 ? `${name(away)} is away.` : `${name(away)} are away.`;
+  if (up !== 1) return say('good', `All ${number(up)} members`, 'are up.', away[0] ? absent : '');
+  return away.length ? say('good', '1 member is up.', '', absent)
+    : say('good', `${agent} is up`, 'and is the only member.');
 }
 
 // The same, but services that are down everywhere come first. One that was stopped does not count.
@@ -327,6 +364,6 @@ export function headline(moment, open, agent, now, services) {
   const down = namesOf((each) => !served.has(each.service) && each.reason !== 'exit code 0');
   if (!down.size || members.tone === 'doubt') return members;
   const who = down.size > NAMES_MAX ? many(down.size, 'service') : join(down);
-  return { tone: 'bad', lead: `${who} ${down.size === 1 ? 'is' : 'are'} down everywhere.`,
+  return { tone: 'bad', lead: `All instances of ${who} are down.`,
     rest: `${members.lead} ${members.rest}`.trim(), aside: members.aside };
 }
