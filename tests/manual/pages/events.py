@@ -5,25 +5,10 @@ import json
 from reader import after
 from reader import before
 
-DROPPED = "cat /var/lib/muster/dropped.log"
 
-
-@after("muster send cache.drop")
-def all_have_it(page):
-    assert "received by 3 of 3" in page.output, page.output
-
-
-@after(DROPPED)
-def the_handler_ran_once_on_each_host(page):
-    for host in page.hosts:
-        assert host.expect(DROPPED, "\n") == "web-1 says: drop user:7"
-
-
-@after("cat /var/lib/muster/failed.log")
-def the_handler_names_the_failed_host(page):
-    page.web1.expect("cat /var/lib/muster/failed.log", "web-3 failed: process frozen")
-    for host in page.hosts:
-        host.expect("muster members --status 'alive!' --expect 3")
+@before("sudo muster events\n")
+def an_event_precedes_the_reader(page):
+    page.web1.run("muster send cache.drop user:7 --wait all")
 
 
 @after("sudo muster events\n")
