@@ -1,4 +1,4 @@
-"""Input past a limit is refused (src/manual/configuration.md, "Limits of files")."""
+"""Input past a limit is refused (src/manual/configuration.md, "Limits")."""
 
 import base64
 import os
@@ -37,31 +37,31 @@ def rows_of_the_config_file():
     tags = "tags = [" + many('"t#=1",', 33) + "]"
     long_tag = f'tags = ["t={"x" * 512}"]'
     return {
-        "config file | 1 MiB": [
+        "Config file | 1 MiB": [
             (SPARSE, CONFIG, "1 MiB"), ("", f"{CHECK} /dev/zero", "1 MiB"),
             ("", f"{CHECK} <(yes)", "1 MiB")],
-        "its folder | 1,000 files, with 4 MiB": [
+        "Drop-in directory | 1,000 files, 4 MiB in total": [
             ("", f"{CHECK} $(mkdir a.d; touch a a.d/{{0..1000}}.toml; echo a)", "1000 files"),
             ("", f"{CHECK} $(mkdir b.d; touch b; truncate -s 5M b.d/c.toml; echo b)", "4 MiB")],
-        "nesting in a config file or scenario: brackets, and dots in a key | 32 levels": [
+        "Nesting of brackets and dotted keys in a config file or scenario | 32 levels": [
             (text, command, "32 levels") for command in (CONFIG, SIM)
             for text in ("a." * 400000 + "a = 1", "[" + "a." * 400000 + "a]", "a = " + "[" * 400000,
                          "a = " + "{a = " * 100000)],
-        "tables in such a file; each dot in a key counts as one | 100,000": [
+        "Tables in a config file or scenario, counting each dot in a key | 100,000": [
             ("a.b=1\n" * 100001, CONFIG, "100000 tables"),
             ("[[event]]\n" * MIB, SIM, "100000 tables")],
-        "values in such a file | 2,000,000": [
+        "Values in a config file or scenario | 2,000,000": [
             ("a = [" + "1," * 4 * MIB + "]", SIM, "2000000 values")],
-        "entries of `join` | 10,000": [("join = [" + '"a",' * 10001 + "]", CONFIG, "is 10000")],
-        "`exec:` commands among them | 256": [
+        "Entries in `join` | 10,000": [("join = [" + '"a",' * 10001 + "]", CONFIG, "is 10000")],
+        "`exec:` commands in `join` | 256": [
             ("join = [" + '"exec:true",' * 257 + "]", CONFIG, "is 256")],
-        "output of such a command | 1 MiB": [("", "join exec:yes", "1048576 bytes")],
-        "entries of `dns-domain` | 10,000": [
+        "Output of an `exec:` command in `join` | 1 MiB": [("", "join exec:yes", "1048576 bytes")],
+        "Entries in `dns-domain` | 10,000": [
             ('dns = "127.0.0.1:8600"\ndns-domain = [' + many('"d#",', 10001) + "]", CONFIG,
              "is 10000")],
-        "entries of `http-hosts` | 10,000": [
+        "Entries in `http-hosts` | 10,000": [
             ("http-hosts = [" + many('"h#",', 10001) + "]", CONFIG, "is 10000")],
-        "tags of a member or service | 32, with 512 bytes": [
+        "Tags of a member or service | 32 tags, 512 bytes in total": [
             (tags, CONFIG, "32 tags"), (long_tag, CONFIG, "512 bytes"),
             (many(SERVICE, 1) + tags, CONFIG, "most 32"),
             (many(SERVICE, 1) + long_tag, CONFIG, "512")],
@@ -69,14 +69,14 @@ def rows_of_the_config_file():
         "`check` of a service | 1,000 bytes": [
             (many(SERVICE, 1) + f'check = "http:/{"x" * 1000}"', CONFIG, "is 1000")],
         "`[[handler]]` tables | 10,000": [(many(HANDLER, 10001), CONFIG, "is 10000")],
-        "handlers that get user events; each needs a cursor | 1,024": [
+        "Handlers for user events, each of which needs a cursor | 1,024": [
             (many(HANDLER + 'match.type = "user"\n', 1025), CONFIG, "is 1024")],
-        "handlers that answer queries | 1,024": [
+        "Handlers for queries | 1,024": [
             (many(HANDLER + 'match = { type = "query", name = "q#" }\n', 1025), CONFIG, "is 1024")],
-        "a pattern of a handler | 128 bytes": [
+        "One pattern in a handler | 128 bytes": [
             (HANDLER + f'match.{key} = "{"x" * 129}"', CONFIG, "most 128")
             for key in ("name", "tags.role")],
-        "all patterns for tags in handlers; a usual one has 10 to 30 steps | 500,000 steps": [
+        "Compiled tag patterns of all handlers (typically 10 to 30 steps each) | 500,000 steps": [
             (HANDLER + "match.tags = [" + '"a=.{999}",' * 90000 + "]", CONFIG, "500000 steps")],
     }
 
@@ -84,39 +84,40 @@ def rows_of_the_config_file():
 def rows_of_other_files():
     keys = "".join(base64.b64encode(bytes([n]) * 32).decode() + "\n" for n in range(1, 10))
     return {
-        "key file, and a key on standard input | 16 KiB": [
+        "Key file, or a key on standard input | 16 KiB": [
             (SPARSE, f"{CHECK} --key-file=input", "16384 bytes"),
             ("", "keys add - </dev/zero", "16384 bytes"),
             ("", "keys replace - </dev/zero", "16384 bytes")],
-        "keys in a key file | 8": [(keys, f"{CHECK} --key-file=input", "8 keys")],
-        "files of `http-tokens`, `tls-cert` and `tls-key` | 64 KiB each": [
+        "Encryption keys in a key file | 8": [(keys, f"{CHECK} --key-file=input", "8 keys")],
+        "`http-tokens`, `tls-cert` and `tls-key` files | 64 KiB each": [
             (SPARSE, f"{HTTP} {flags}", "65536 bytes")
             for flags in ("--http-tokens=input", "--tls-cert=input --tls-key=empty",
                           "--tls-cert=empty --tls-key=input")],
-        "files of `datastore-file` and `--token-file` | 4 KiB each": [
+        "`datastore-file` and `--token-file` files | 4 KiB each": [
             (SPARSE, f"{CHECK} --datastore-file=input", "4096 bytes"),
             (SPARSE, "status --token-file=input", "4096 bytes"),
             ("", "status --token-file=/dev/zero", "4096 bytes")],
         # An agent reads these: see the test of Redis below.
-        "certificates and key in a Redis URL | 16 MiB each": [],
-        "payload of `muster send NAME -` | 64 KiB; retained: 1 MiB": [
+        "Certificate and key files named in a Redis URL | 16 MiB each": [],
+        "Payload of `muster send NAME -` | 64 KiB, or 1 MiB if retained": [
             ("", "send a - </dev/zero", "most 65536"),
             ("", "send a - --key k --retain </dev/zero", "most 1048576")],
-        "template of a feed | 64 MiB": [
+        "Template for `muster feed` | 64 MiB": [
             (SPARSE, TEMPLATE, "64 MiB"), ("", TEMPLATE.replace("./input", "/dev/zero"), "64 MiB")],
-        "words in braces in a template | 100,000": [
+        "Placeholders in a template | 100,000": [
             ("{{each}}{{end}}" * MIB, TEMPLATE, "100000 words")],
-        "fields of a template, times the instances | 20,000,000": [
+        "Fields in a template, multiplied by the number of service instances | 20,000,000": [
             ("{{each}}" + "{{tag.a}}" * 99998 + "{{end}}", TEMPLATE, "is 20000000")],
-        "text that a template makes, and the file that a feed replaces | 256 MiB": [
+        "Output of a template, or the file that `muster feed` replaces | 256 MiB": [
             ("{{each}}" + "x" * 2 * MIB + "{{end}}", TEMPLATE, "256 MiB"),
             *((SPARSE, f"feed {kind} --service web --to input --once", "256 MiB")
               for kind in ("nginx", "haproxy", "prometheus", "hosts"))],
-        "scenario | 64 MiB": [(SPARSE, SIM, "64 MiB"), ("", "sim --scenario /dev/zero", "64 MiB")],
-        "events of a scenario | 100,000": [("event = [" + "{}," * 100001 + "]", SIM, "is 100000")],
-        "members that these events name together | 10,000,000": [
+        "Simulation scenario | 64 MiB": [
+            (SPARSE, SIM, "64 MiB"), ("", "sim --scenario /dev/zero", "64 MiB")],
+        "Events in a scenario | 100,000": [("event = [" + "{}," * 100001 + "]", SIM, "is 100000")],
+        "Members named by all events in a scenario | 10,000,000": [
             (EVENT + 'do = "crash"\nmembers = [' + '"n0-n999",' * 90000 + "]", SIM, "is 10000000")],
-        "pairs of groups in all partitions of a scenario | 1,000,000": [
+        "Pairs of groups in all partitions of a scenario | 1,000,000": [
             (EVENT + 'do = "partition"\ngroups = [' + many('"n#",', 1415) + "]", SIM,
              "is 1000000")],
     }
@@ -142,9 +143,9 @@ def expect_refusal(host, command, words):
 class LimitsTest(RackTest):
     def test_each_limit_of_a_file_is_in_the_manual_and_in_its_refusal(self):
         table = rows_of_the_config_file() | rows_of_other_files()
-        section = read(MANUAL).partition("## Limits of files")[2].partition("\n## ")[0]
+        section = read(MANUAL).partition("## Limits")[2].partition("\n## ")[0]
         assert [line.strip("| ") for line in section.splitlines() if line.startswith("| ")] == [
-            "input | limit", *table]
+            "Input | Limit", *table]
         for host in self.rack.start(4):
             for port in range(1, 65):
                 assert host.get(f"/v1/services/web:{port}", "PUT", "{}").get("status") == "up"

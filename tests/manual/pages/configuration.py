@@ -1,11 +1,14 @@
-"""The example file has its effects, and the table of options says what the program does."""
+"""The examples have their effects, and settings.md says which changes need a restart."""
 
 import os
 import re
+import shlex
 
 from reader import CONFIG, after, before
 
-PAGE = os.path.join(os.path.dirname(__file__), "../../../src/manual/configuration.md")
+SETTINGS = os.path.join(os.path.dirname(__file__), "../../../src/manual/settings.md")
+SHOP_CONFIG = "cat /etc/shop/config.json"
+UNIT = "muster-events@shop-config"
 
 
 @after("sudo muster restart")
@@ -28,21 +31,55 @@ def names_the_origin(page):
     assert re.search(f'cluster = "shop-prod".*{CONFIG}', page.output), page.output
 
 
-@before("journalctl")
-def the_handler_runs(page):
+@before("enable --now muster-events@shop-config")
+def no_host_joins_automatically(page):
+    """A host that is set up again must be able to start its handler before it joins."""
+    for host in page.hosts:
+        host.run(f"sed -i '/^join = /d' {CONFIG} && muster restart")
+        host.expect("muster members --status 'alive!' --expect 3")
+
+
+def send(page, text):
+    page.web1.run(f"muster send shop.config {shlex.quote(text)} --key main --retain --wait all")
+
+
+def set_up_again(host):
+    host.run(f"systemctl stop {UNIT} muster; rm -r /var/lib/muster /etc/shop; "
+             "systemctl start muster")
+
+
+@after(SHOP_CONFIG)
+def all_hosts_follow_the_value(page):
+    assert page.output.count('{"greeting": "Hello"}') == 3, page.output
+    send(page, "{no JSON")
+    for host in page.hosts:
+        host.expect(f"journalctl --unit {UNIT}", "the new value is invalid")
+        assert "Hello" in host.run(SHOP_CONFIG)
+    send(page, '{"greeting": "Hi"}')
+    for host in page.hosts:
+        host.expect(SHOP_CONFIG, "Hi")
+
+
+@after(SHOP_CONFIG)
+def new_hosts_get_the_value(page):
+    set_up_again(page.web2)
+    page.web2.run(f"systemctl start {UNIT}")
+    page.web2.expect("test -d /etc/shop && ! test -e /etc/shop/config.json")
+    page.web2.expect("muster join 10.0.1.11")
+    page.web2.expect(SHOP_CONFIG, "Hi")
+
+    set_up_again(page.web3)
+    page.web3.expect("muster join 10.0.1.11")
+    page.web3.expect("muster retained", "Hi")
+    page.web3.run(f"systemctl start {UNIT}")
+    page.web3.expect(SHOP_CONFIG, "Hi")
+
+
+@after(SHOP_CONFIG)
+def the_handler_of_the_example_runs(page):
+    page.web1.expect("muster members --status 'alive!' --expect 3")
     page.web3.power_off()
     page.web1.expect("journalctl -t muster-alert", "web-3")
-
-
-@before("MUSTER_AGENT")
-def the_two_agents_have_started(page):
-    for job in page.jobs:
-        job.expect("listening")
-
-
-@after("MUSTER_AGENT")
-def lists_the_two_agents(page):
-    assert "web-1-127.0.0.1" in page.output and "2 alive" in page.output, page.output
 
 
 def finish(page):
@@ -62,8 +99,9 @@ def finish(page):
         "datastore-file": '"/etc/muster/d"', "event-history": "2000",
         "event-history-bytes": '"2MiB"', "log-level": '"debug"', "log-format": '"json"',
         "log-file": '"/var/lib/muster/log"'}
-    with open(PAGE, encoding="utf-8") as file:
-        rows = re.findall(r"^\| (`--.*?`) \|.*\| restart[^|]*\|$", file.read(), re.MULTILINE)
+    with open(SETTINGS, encoding="utf-8") as file:
+        rows = re.findall(r"^\| (`--.*?`) \|.*\| restart[^|]*\|$", file.read(),
+                          re.MULTILINE | re.IGNORECASE)
     page.web2.write(CONFIG, "".join(f"{key} = {value}\n" for key, value in values.items()))
     said = page.web2.run("muster reload 2>&1")
     named = set(re.findall("the change of '(.*?)' needs", said)) - {"handler", "service"}
