@@ -76,7 +76,7 @@ class FeedTemplate::Parser {
     size_t begin = 0;
     for (size_t count = 1; (begin = text_.find("{{", at_)) != text_.npos; ++count) {
       if (count > kBracesMax) {
-        return Wrong(begin, absl::StrCat("it has more than ", kBracesMax, " placeholders"),
+        return Wrong(begin, absl::StrCat("it has more than ", kBracesMax, " {{...}} expressions"),
                      "split it into several templates, each with its own feed");
       }
       const size_t end = text_.find("}}", begin);
