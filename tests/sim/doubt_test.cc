@@ -105,7 +105,7 @@ TEST(Doubt, PairTheOtherIsSilent) {
   scene.At(99);
   EXPECT_EQ(scene.Warning(), "");
   scene.At(140);
-  EXPECT_TRUE(scene.Warning().starts_with("n2 does not answer, and nobody else can tell"));
+  EXPECT_TRUE(scene.Warning().starts_with("n2 does not respond, and there is no third member"));
   scene.At(199);
   EXPECT_EQ(scene.Shown(State::kFailed), 0);
   scene.At(250);
@@ -143,7 +143,7 @@ TEST_P(DoubtAmong, AllSilent) {
   scene_.At(140);
   EXPECT_EQ(scene_.Shown(State::kSuspect), others_);
   EXPECT_EQ(scene_.Warning(),
-            "cut off: none of the " + std::to_string(others_) + " other members answers");
+            "isolated: none of the " + std::to_string(others_) + " other members responds");
   scene_.At(249);
   EXPECT_FALSE(scene_.WouldExit());
   scene_.At(290);
@@ -189,7 +189,8 @@ TEST(Doubt, MostGoneSomeAnswer) {
   Scene scene(5);
   scene.Lose(2, 2);
   scene.At(250);
-  EXPECT_EQ(scene.Warning(), "3 of 5 members failed at once (2 refuse connections, 1 is silent)");
+  EXPECT_EQ(scene.Warning(),
+            "3 of 5 members failed at once (2 refuse connections, 1 is unresponsive)");
   scene.MuchLater();
   EXPECT_FALSE(scene.WasCutOff());
 }

@@ -347,7 +347,7 @@ TEST_F(LargeValueTest, AnOlderMemberMissesOnlyTheValue) {
   EXPECT_EQ(Seen(older), (Lines{"first", "gap 1-2 1-2", "last"}));
   EXPECT_EQ(Send(1, value, "other").status.message(),
             "the value has 101000 bytes, but the member older reads at most 65536; upgrade it to "
-            "0.8.0 or later; if it is gone for good, run 'muster force-leave older'");
+            "0.8.0 or later; if it is permanently gone, run 'muster force-leave older'");
   EXPECT_TRUE(Holds(Join("fresh", "sim"), value));
 
   const uint64_t before = cluster_.host(older).traffic.sent_bytes;

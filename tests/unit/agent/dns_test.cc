@@ -528,19 +528,19 @@ class DnsDoctorTest : public testing::Test {
 
 TEST_F(DnsDoctorTest, AsksTheAgentAndThenAsProgramsDo) {
   EXPECT_EQ(Check("dns"),
-            "the agent answers for n1.node.muster.internal at 127.0.0.1:" + port_ + " | ");
+            "the agent resolves n1.node.muster.internal at 127.0.0.1:" + port_ + " | ");
   known_["n1.node.muster.internal."] = patient_.own_address;
-  ExpectIn("resolver", "programs do not find n1.node.consul: not known | install");
+  ExpectIn("resolver", "applications cannot resolve n1.node.consul: not known | install");
   known_["n1.node.consul."] = Address::V4(0x0a000009, 0);
-  ExpectIn("resolver", "they get 10.0.0.9, not 10.0.0.1");
+  ExpectIn("resolver", "it resolves to 10.0.0.9 instead of 10.0.0.1");
   known_["n1.node.consul."] = patient_.own_address;
-  EXPECT_EQ(Check("resolver"), "programs find n1.node.muster.internal | ");
+  EXPECT_EQ(Check("resolver"), "applications can resolve n1.node.muster.internal | ");
 }
 
 TEST_F(DnsDoctorTest, DoesNotWaitForEver) {
   is_silent_ = true;
   server_.SetPaused(true);
-  EXPECT_NE(Check("dns", 20).find("no answer within 20ms | let UDP"), std::string::npos);
+  EXPECT_NE(Check("dns", 20).find("no response within 20ms | allow UDP"), std::string::npos);
   EXPECT_EQ(Check("resolver", 20), "none");
 }
 
@@ -566,14 +566,14 @@ TEST_F(DnsDoctorTest, PrintsTheFileForTheResolverOfTheHost) {
 TEST_F(DnsDoctorTest, FindsTheTrapOfResolvedAlsoIfTheLookUpWorks) {
   Write("etc/resolv.conf", "nameserver 127.0.0.53\n");
   Write("etc/systemd/resolved.conf", "[Resolve]\n#DNS=10.0.0.1\nDNS = 10.0.0.53\n");
-  ExpectIn("resolver", "would mix the agent with DNS=10.0.0.53 of /etc/systemd/resolved.conf");
+  ExpectIn("resolver", "the agent conflicts with DNS=10.0.0.53 in /etc/systemd/resolved.conf");
   known_ = {{"n1.node.muster.internal.", patient_.own_address},
             {"n1.node.consul.", patient_.own_address}};
   Write("etc/systemd/resolved.conf.d/muster.conf", "[Resolve]\nDNS=127.0.0.1:" + port_ + "\n");
-  ExpectIn("resolver", "mixes the agent");
+  ExpectIn("resolver", "can resolve n1.node.muster.internal; systemd-resolved queries only one");
   ExpectIn("resolver", "| move 10.0.0.53 to the settings of a network link");
   Write("run/systemd/resolved.conf.d/a.conf", "[Resolve]\nDNS=\n");
-  EXPECT_EQ(Check("resolver"), "programs find n1.node.muster.internal | ");
+  EXPECT_EQ(Check("resolver"), "applications can resolve n1.node.muster.internal | ");
 }
 
 TEST_F(DnsDoctorTest, FindsTheTrapsOfResolvConfAlsoIfTheLookUpWorks) {
@@ -586,7 +586,7 @@ TEST_F(DnsDoctorTest, FindsTheTrapsOfResolvConfAlsoIfTheLookUpWorks) {
         local + "search a.test\nsearch b.test service.consul\n",
         local + "search service.consul\nsearch b.test service.consul\n"}) {
     Write("etc/resolv.conf", harmless);
-    EXPECT_EQ(Check("resolver"), "programs find n1.node.muster.internal | ") << harmless;
+    EXPECT_EQ(Check("resolver"), "applications can resolve n1.node.muster.internal | ") << harmless;
   }
   Write("etc/resolv.conf", local + "nameserver 10.0.0.53\noptions edns0 rotate\n");
   ExpectIn("resolver", "| remove 'rotate'");
@@ -598,8 +598,8 @@ TEST_F(DnsDoctorTest, ListsNamesThatDnsCannotCarry) {
   EXPECT_TRUE(Check("names").ends_with("| "));
   patient_.own_name = "a..b";
   patient_.not_carried = {"member a..b", "service .web"};
-  ExpectIn("names", "cannot carry: member a..b, service .web | rename them");
-  ExpectIn("dns", "the agent answers for 0a000001.addr.muster.internal");
+  ExpectIn("names", "not valid in DNS: member a..b, service .web | rename them");
+  ExpectIn("dns", "the agent resolves 0a000001.addr.muster.internal");
 }
 
 }  // namespace

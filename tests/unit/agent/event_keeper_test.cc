@@ -490,7 +490,7 @@ TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {
   std::filesystem::remove_all(folder_ + "/events.db");
   std::filesystem::create_directory(folder_ + "/events.db");
   Start();
-  EXPECT_NE(writer_.state().error.Line().find("; then `muster restart`"), std::string::npos)
+  EXPECT_NE(writer_.state().error.Line().find("; then run `muster restart`"), std::string::npos)
       << writer_.state().error.Line();
   node_->Receive("1");
   EXPECT_TRUE(WaitSeen({"peer:1"}));

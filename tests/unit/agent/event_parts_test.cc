@@ -178,7 +178,8 @@ TEST_F(CursorTableTest, BadNamesAreRefusedWithTheRule) {
   for (const std::string& name : {std::string(), std::string("a b"), std::string(65, 'x')}) {
     const absl::Status refused = Set(name, {3, 5});
     EXPECT_EQ(refused.code(), absl::StatusCode::kInvalidArgument) << name;
-    EXPECT_NE(refused.ToString().find("'" + name + "' is not 1 to 64 letters"), std::string::npos)
+    EXPECT_NE(refused.ToString().find("'" + name + "' must consist of 1 to 64 letters"),
+              std::string::npos)
         << refused;
   }
 }

@@ -305,7 +305,7 @@ TEST_F(HandlersTest, AnEventThatKeepsEndingTheAgentBecomesAGap) {
   ASSERT_TRUE(UntilEnded(2));
   Crash();
   Start({config});
-  EXPECT_NE(Finding().find("was given up"), std::string::npos) << "also after a later success";
+  EXPECT_NE(Finding().find("was skipped"), std::string::npos) << "also after a later success";
   Stop();
   Start({config});
   EXPECT_EQ(Finding(), "1 handler can run");

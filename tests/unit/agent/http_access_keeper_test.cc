@@ -57,7 +57,7 @@ TEST_F(HttpAccessKeeperTest, AWrongFileChangesNothing) {
   ASSERT_EQ(std::remove(settings_.key_file.c_str()), 0);
   EXPECT_FALSE(keeper.Take(ReadHttpAccess(settings_)).ok());
   EXPECT_EQ(keeper.access().certificate, before);
-  EXPECT_EQ(log_.Count("the old tokens and certificate stay valid"), 1);
+  EXPECT_EQ(log_.Count("the previous tokens and certificate remain in use"), 1);
 }
 
 TEST_F(HttpAccessKeeperTest, WithoutFilesThereIsNothingToRead) {

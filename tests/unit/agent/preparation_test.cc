@@ -66,7 +66,7 @@ TEST_F(HttpFilesTest, WrongFilesAreRefusedWithoutBeingShown) {
                 "every user of this host can read or change");
   refuse_tokens(folder_.Write("bad", good + "hunter2"), "line 2");
   refuse_tokens(folder_.Write("huge", std::string(65 * 1024, '\n')), "at most 65536 bytes");
-  refuse_tokens(folder_ / "huge", "check that this is the right file, or shorten it");
+  refuse_tokens(folder_ / "huge", "check that this is the correct file, or shorten it");
   refuse_tokens(folder_ / "none", "No such file");
   refuse_tokens(folder_.path(), "");
 
@@ -76,7 +76,7 @@ TEST_F(HttpFilesTest, WrongFilesAreRefusedWithoutBeingShown) {
            {folder_.Write("empty", ""), good_key, "no certificate"},
            {folder_ / "good.crt", folder_ / "none", "No such file"},
            {folder_ / "good.crt", folder_.Write("empty", ""), "cannot be used"},
-           {folder_ / "good.crt", folder_ / "other.key", "does not belong"},
+           {folder_ / "good.crt", folder_ / "other.key", "does not match"},
            {folder_ / "good.crt", folder_.Write("open.key", "key", 0644),
             "every user of this host"}}) {
     HttpSettings settings;

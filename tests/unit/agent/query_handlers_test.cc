@@ -251,7 +251,7 @@ TEST(QueryHandlerSettingsTest, MistakesAreNamed) {
   ResolveHandlers(std::vector(1025, good), &problems);
   ASSERT_EQ(problems.size(), 2u);
   EXPECT_NE(problems[0].ToString().find("[a"), std::string::npos);
-  EXPECT_NE(problems[1].ToString().find("too many handlers for queries"), std::string::npos);
+  EXPECT_NE(problems[1].ToString().find("too many query handlers"), std::string::npos);
 }
 
 TEST(OwnSummaryTest, CountsOnlyThisHost) {

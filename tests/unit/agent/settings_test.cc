@@ -257,7 +257,7 @@ TEST(SettingsTest, ABadValueIsNamedWithItsFlag) {
 TEST(SettingsTest, ARefusalSaysWhy) {
   ExpectRefusal("--advertise=myhost.example", "a host name is not allowed here");
   ExpectRefusal("--bind=10.0.0.5 --advertise=2001:db8::1", "[2001:db8::1]:7946");
-  ExpectRefusal("--name=..", "'.' and '..' are not names");
+  ExpectRefusal("--name=..", "cannot be '.' or '..'");
   ExpectRefusal("--name=" + std::string(129, 'n'), "128 letters");
   ExpectRefusal("--cluster=" + std::string(129, 'c'), "128");
   ExpectRefusal("--cluster=a\x01", "printable");
@@ -366,7 +366,8 @@ TEST(SettingsTest, AnInterfaceCanBeAdvertised) {
                                   "eth0:7946", "sixteen-letters-"}) {
     const absl::Status error = ErrorOf("--advertise=" + wrong, host);
     EXPECT_TRUE(absl::IsInvalidArgument(error)) << wrong;
-    EXPECT_TRUE(std::string(error.message()).ends_with("or name an interface: lo, eth0")) << error;
+    EXPECT_TRUE(std::string(error.message()).ends_with("or specify an interface: lo, eth0"))
+        << error;
   }
 }
 

@@ -53,12 +53,12 @@ TEST(StopReasonTest, NamesTheFactAndTheRemedy) {
       {errors::kNameTaken, "the name 'n1' is held; it is ours", "choose another --name"});
   EXPECT_EQ(
       PartsOf(member::StopReason(event)),
-      "the cluster refused this agent\nthe name 'n1' is held; it is ours\nchoose another --name");
+      "the cluster rejected this agent\nthe name 'n1' is held; it is ours\nchoose another --name");
   event.type = core::EventType::kIsolationLasts;
   event.detail = "";
   EXPECT_EQ(PartsOf(member::StopReason(event)),
             "this agent is isolated, so it stops (--on-isolation exit)\n"
-            "no other member answers\ncheck the network of this host, then start the agent again");
+            "no other member responds\ncheck the network of this host, then start the agent again");
 }
 
 TEST(ServiceManagerTest, KnowsTheJournal) {

@@ -294,9 +294,10 @@ TEST_F(ServerTest, ABusyPortOrAnAddressForOthersIsAnError) {
   const Address address = server_->address();
   const int udp = dup(server_->sockets().udp);
   const Error busy = Error::Of(Server(loop_.get(), {.address = address}, &table_).Open({}));
-  EXPECT_EQ(busy.Summary(),
-            "cannot answer DNS on TCP " + address.ToString() + "; another program holds the port");
-  EXPECT_TRUE(busy.remedy.starts_with("stop it, or choose another with --dns IP:PORT"));
+  EXPECT_EQ(busy.Summary(), "cannot serve DNS on TCP " + address.ToString() +
+                                "; another process is using the port");
+  EXPECT_TRUE(
+      busy.remedy.starts_with("stop that process, or choose another port with --dns IP:PORT"));
   EXPECT_TRUE(absl::IsAlreadyExists(Open(address)));  // only UDP is busy
   EXPECT_EQ(server_->sockets().tcp, -1);
 

@@ -99,7 +99,7 @@ TEST(WarningsTest, EachContradictionIsSaid) {
   Circumstances slow;
   slow.latency = Duration::Millis(100);
   EXPECT_TRUE(Warns(slow, "raise --tolerance to"));
-  EXPECT_TRUE(Warns(slow, "longer than the longest ack timeout"));
+  EXPECT_TRUE(Warns(slow, "exceeds the longest ack timeout"));
   Circumstances rare;
   rare.options.period = rare.options.tolerance / 2;
   EXPECT_TRUE(Warns(rare, "only 2 probes"));
@@ -109,7 +109,7 @@ TEST(WarningsTest, EachContradictionIsSaid) {
   lossy.options.tolerance = Duration::Millis(250);
   EXPECT_TRUE(Warns(lossy, "false failures a day"));
   lossy.loss_ppm = 400'000;
-  EXPECT_TRUE(Warns(lossy, "nothing is promised"));
+  EXPECT_TRUE(Warns(lossy, "no guarantees apply"));
   Circumstances many;
   many.members = many.options.members_max + 1;
   EXPECT_TRUE(Warns(many, "raise --max-members to 20001"));

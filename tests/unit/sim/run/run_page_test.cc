@@ -13,7 +13,7 @@ TEST(RunPageTest, ShowsFiguresEventsAndPlotsAndIsTheSameAgain) {
   const RunResult result = sim::Run(plan);
   const std::string page = PageOf(plan, result, "muster sim --members 8 '<x>'");
   for (const char* const part :
-       {"&lt;x&gt;", "false failures", "all knew", "Detection of crashes", "Membership size",
+       {"&lt;x&gt;", "false failures", "detected by all", "Detection of crashes", "Membership size",
         "Bytes sent", "tolerance</text>", "block</text>"}) {
     EXPECT_NE(page.find(part), std::string::npos) << part;
   }
@@ -25,7 +25,7 @@ TEST(RunPageTest, WithoutEventsThereIsNoTableOfThem) {
   plan.members = 4;
   plan.duration = Duration::Seconds(5);
   const std::string page = PageOf(plan, sim::Run(plan), "muster sim");
-  EXPECT_EQ(page.find("all knew"), std::string::npos);
+  EXPECT_EQ(page.find("detected by all"), std::string::npos);
   EXPECT_NE(page.find(">no data</text>"), std::string::npos);  // of detections
 }
 
