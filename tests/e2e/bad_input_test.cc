@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <regex>
 
 #include "absl/strings/str_cat.h"
 #include "tests/e2e/cluster_test.h"
@@ -31,12 +32,15 @@ void ExpectMessage(const CommandResult& result, int exit_code,
   ASSERT_FALSE(result.timed_out) << "it kept running: " << result.err;
   EXPECT_EQ(result.exit_code, exit_code) << result.out << result.err;
   EXPECT_EQ(result.out, "") << "errors go to standard error";
-  const auto lines = std::count(result.err.begin(), result.err.end(), '\n');
+  // A link to the manual may follow the three lines of the message.
+  const std::string message =
+      std::regex_replace(result.err, std::regex(R"(  manual: \S+/errors\.md#\w+\n$)"), "");
+  const auto lines = std::count(message.begin(), message.end(), '\n');
   EXPECT_GE(lines, 1) << result.err;
   EXPECT_LE(lines, 3) << result.err;
   for (const std::string& part : parts) {
-    EXPECT_NE(result.err.find(part), std::string::npos) << "'" << part << "' is missing in:\n"
-                                                        << result.err;
+    EXPECT_NE(message.find(part), std::string::npos) << "'" << part << "' is missing in:\n"
+                                                     << result.err;
   }
 }
 
@@ -127,7 +131,7 @@ TEST_F(Occupied, Port) {
   const CommandResult result =
       RunAgent({"--name=other", "--bind=127.0.7.1", "--advertise=127.0.7.1",
                 "--data-dir=" + cluster_.folder().Sub("other")});
-  ExpectMessage(result, kError, {"127.0.7.1:7946", "another program", "--bind"});
+  ExpectMessage(result, kError, {"127.0.7.1:7946", "another process", "--bind"});
 }
 
 TEST_F(Occupied, DataFolder) {

@@ -55,7 +55,7 @@ TIMING_TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash, kShortStall) {
     EXPECT_TRUE(cluster[i].WaitLog("in both directions"));
     const std::string log = cluster[i].Log();
     EXPECT_EQ(CountOf(log, "event=note.began note=\"no udp\""), 1u) << log;
-    EXPECT_EQ(CountOf(log, "let UDP port 7946 through"), 1u) << log;
+    EXPECT_EQ(CountOf(log, "allow UDP port 7946"), 1u) << log;
   }
 
   cluster[3].Kill();
@@ -81,8 +81,9 @@ TIMING_TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt, kShortSt
     const std::optional<int> code = cluster[i].WaitExit();
     const std::string log = cluster[i].Log();
     EXPECT_EQ(code.value_or(-1), kTimedOut) << log;
-    EXPECT_EQ(CountOf(log, absl::StrCat("you advertise ", wrong[i - 2], "; I see you as ",
-                                        cluster[i].ip(), " and nothing answers at ")),
+    EXPECT_EQ(CountOf(log, absl::StrCat("this agent advertises ", wrong[i - 2],
+                                        ", but the peer sees it as ", cluster[i].ip(),
+                                        " and gets no response at ")),
               2u)
         << "once in the log, once when it gives up\n"
         << log;
@@ -93,7 +94,7 @@ TIMING_TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt, kShortSt
 }
 
 TIMING_TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack, kShortStall) {
-  const std::string warning = "warning: cut off";
+  const std::string warning = "warning: isolated";
   Cluster cluster("lan");
   ASSERT_OK(cluster.StartChain(3));
   Agent& lonely = cluster[2];

@@ -95,7 +95,7 @@ class DataFolder : public testing::Test {
                     [&] { return AtPeer() > before && cluster_[0].StatusOf("n2") == "alive"; }))
           << before.epoch() << " " << cluster_.Describe();
       const std::string status = Status();
-      EXPECT_NE(status.find("\nData folder  failing for "), std::string::npos) << status;
+      EXPECT_NE(status.find("\nData directory  failing for "), std::string::npos) << status;
       EXPECT_NE(status.find(error), std::string::npos) << status;
       EXPECT_TRUE(cluster_[1].WaitLog("event=data_folder.failed")) << cluster_[1].Log();
       EXPECT_EQ(CountOf(cluster_[1].Log(), "event=data_folder.failed"), 1u) << "logged twice";
@@ -103,7 +103,7 @@ class DataFolder : public testing::Test {
   }
   void ExpectRecovery() {
     EXPECT_TRUE(WaitUntil(
-        kTestDeadline, [&] { return Status().find("Data folder") == std::string::npos; },
+        kTestDeadline, [&] { return Status().find("Data directory") == std::string::npos; },
         Duration::Millis(200)))
         << Status();
     EXPECT_EQ(EpochOnDisk(), AtPeer().epoch());
@@ -168,7 +168,7 @@ TEST_F(DataFolder, UserEventsGoOnWithoutADisk) {
   // Some events still fit into the file.
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     send_both_ways(std::string(60000, 'x'));
-    return Status().find("Data folder  failing for ") != std::string::npos;
+    return Status().find("Data directory  failing for ") != std::string::npos;
   })) << Status();
   send_both_ways("during");
   disk_->MakeRoom();
@@ -189,9 +189,11 @@ TEST_F(DataFolder, ANewAgentNeedsAnIdentityOnDisk) {
   const CommandResult result = RunMuster(
       {"agent", "--name=n3", "--bind=127.0.7.3", "--advertise=127.0.7.3", "--data-dir=" + path});
   EXPECT_EQ(result.exit_code, 1);
-  EXPECT_EQ(result.err, absl::StrCat("error: cannot save this host's identity\n  cannot create ",
-                                     path, "/identity.new: Read-only file system\n",
-                                     "  try: ", FileError(EROFS, path).remedy, "\n"));
+  EXPECT_EQ(result.err,
+            absl::StrCat("error: cannot save this host's identity\n  cannot create ", path,
+                         "/identity.new: Read-only file system\n",
+                         "  try: ", FileError(EROFS, path).remedy,
+                         "\n  manual: /usr/share/doc/muster/manual/errors.md#disk_read_only\n"));
 }
 
 TEST(Password, IsKeptFromOtherUsersAndFromCoreDumps) {
@@ -226,8 +228,8 @@ TEST(SharedFolder, ACommandInTheServiceFileIsNotTaken) {
   saved["services"][0]["check"] = "exec:true";
   std::ofstream(file) << saved;
   ASSERT_OK(cluster.StartAgent(0));
-  EXPECT_TRUE(agent.WaitLog("its check is a command"));
-  EXPECT_EQ(CountOf(agent.Log(), "its check is a command"), 1u) << agent.Log();
+  EXPECT_TRUE(agent.WaitLog("its health check is a command"));
+  EXPECT_EQ(CountOf(agent.Log(), "its health check is a command"), 1u) << agent.Log();
   EXPECT_TRUE((*agent.Get("/v1/services"))["services"].empty());
 }
 

@@ -59,7 +59,7 @@ class Why : public testing::Test {
 
 TIMING_TEST_F(Why, AKilledAgentAndThenTheLossOfItsAccuser, kShortStall) {
   cluster_[4].Kill();
-  ExpectCause(4, "its agent does not run", "refused");
+  ExpectCause(4, "its agent is not running", "refused");
   const Json why = Ask(0, "n5");
   const std::string accuser = why["verdicts"][0]["by"][0];
   const size_t index = static_cast<size_t>(accuser[1] - '1');
@@ -87,7 +87,7 @@ TIMING_TEST_F(Why, TheVerdictsSurviveARestart, kDiskStall) {
 
 TIMING_TEST_F(Why, AFrozenAgent, kShortStall) {
   cluster_[4].Pause();
-  ExpectCause(4, "its agent hangs", "accepted, then silent");
+  ExpectCause(4, "its agent is frozen", "accepted, then silent");
   cluster_[4].Resume();
   ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_TRUE(cluster_[0].Run({"why", "n5"}).out.starts_with("n5 is alive"));
@@ -99,7 +99,7 @@ TIMING_TEST_F(Why, AnUnreachableHost, kShortStall) {
   // n5 lives, and thinks the same of the others.
   ASSERT_TRUE(WaitUntil(kTestDeadline, [this] { return cluster_[0].StatusOf("n5") == "failed"; }));
   const Json why = Ask(0, "n5");
-  EXPECT_NE(why.value("cause", "").find("nothing answers at 127.0.7.5:7946"), std::string::npos)
+  EXPECT_NE(why.value("cause", "").find("is unreachable at 127.0.7.5:7946"), std::string::npos)
       << why.dump(1);
   EXPECT_EQ(cluster_[0].Run({"why", "n9"}).exit_code, kNoMatch);
 }
@@ -132,7 +132,7 @@ TIMING_TEST_F(Doctor, FindsNothingWrongThenUdpThenDescriptors, kDiskStall) {
   ASSERT_OK(cluster_.StartChain(3));
   const CommandResult healthy = cluster_[0].Run({"doctor"});
   EXPECT_EQ(healthy.exit_code, 0) << healthy.out << healthy.err;
-  EXPECT_TRUE(Has(healthy.out, "2 members answered, and 2 of them reached this agent"))
+  EXPECT_TRUE(Has(healthy.out, "2 members responded, and 2 of them reached this agent"))
       << healthy.out;
 
   const rlimit few{100, 1024};
@@ -144,7 +144,7 @@ TIMING_TEST_F(Doctor, FindsNothingWrongThenUdpThenDescriptors, kDiskStall) {
   PacketFilter filter;
   ASSERT_OK(filter.DropUdp());
   const std::string udp = Wrong(cluster_[1], "udp");
-  EXPECT_TRUE(Has(udp, "no answer from n") && Has(udp, "let UDP port 7946 through")) << udp;
+  EXPECT_TRUE(Has(udp, "no response from n") && Has(udp, "open UDP port 7946")) << udp;
 }
 
 TEST_F(Doctor, AWrongAddressAndADeadDatastore) {
@@ -153,12 +153,12 @@ TEST_F(Doctor, AWrongAddressAndADeadDatastore) {
   ASSERT_OK(cluster_.StartAgent(agent));
   // Without a witness, it may be the right address of a NAT.
   const std::string address = cluster_[agent].Run({"doctor"}).out;
-  EXPECT_TRUE(Has(address, "10.9.9.9:7946, which is not an address of this host")) << address;
+  EXPECT_TRUE(Has(address, "10.9.9.9:7946; this is not an address of this host")) << address;
   EXPECT_FALSE(Has(address, "--advertise")) << address;
   std::string datastore;
   EXPECT_TRUE(WaitUntil(
       kTestDeadline,
-      [&] { return Has(datastore = Wrong(cluster_[agent], "datastore"), "fails: "); },
+      [&] { return Has(datastore = Wrong(cluster_[agent], "datastore"), "is failing: "); },
       Duration::Millis(200)))
       << datastore;
 }
@@ -170,7 +170,7 @@ TEST_F(Doctor, AFullDisk) {
   ASSERT_OK(cluster_.StartAgent(agent));
   std::ofstream(folder + "/filler", std::ios::binary) << std::string(size_t{10} << 20, 'x');
   const std::string disk = Wrong(cluster_[agent], "disk");
-  EXPECT_TRUE(Has(disk, " MiB are free on the disk of " + folder)) << disk;
+  EXPECT_TRUE(Has(disk, " MiB of disk space are free in " + folder)) << disk;
   cluster_[agent].Kill();
   EXPECT_EQ(umount2(folder.c_str(), MNT_DETACH), 0);
 }

@@ -54,13 +54,13 @@ TEST_F(History, ExplainsACrashAndTheReturn) {
   ASSERT_TRUE(cluster_[3].WaitRemembers());  // By then, it has also recorded its start.
   cluster_[3].Kill();
   ASSERT_TRUE(cluster_.WaitAllSee({"n4"}, "failed")) << cluster_.Describe();
-  EXPECT_TRUE(Tells(0, {"n4 failed", "so far", "its agent is gone"}));
+  EXPECT_TRUE(Tells(0, {"n4 failed", "so far", "its agent is not running"}));
   ASSERT_OK(cluster_.StartAgent(3));
   ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return cluster_[0].Run({"history"}).out.find("so far") == std::string::npos;
   })) << cluster_[0].Run({"history"}).out;
-  EXPECT_TRUE(Tells(3, {"n4 (this agent) did not run", "it was killed, or it crashed"}));
+  EXPECT_TRUE(Tells(3, {"n4 (this agent) was not running", "it may have crashed or been killed"}));
   const std::string member = cluster_[0].Run({"member", "n4"}).out;
   EXPECT_NE(member.find("suspect -> failed, by n"), std::string::npos) << member;
   EXPECT_EQ(cluster_[0].Run({"history", "n9"}).exit_code, 3);
@@ -71,30 +71,30 @@ TIMING_TEST_F(History, OutlivesTheAgent, kDiskStall) {
   ASSERT_OK(cluster_.StartChain(3));
   cluster_[2].Terminate();
   EXPECT_EQ(cluster_[2].WaitExit(), 0);
-  EXPECT_TRUE(Tells(0, {"n3 left", "on purpose"}));
+  EXPECT_TRUE(Tells(0, {"n3 left", "graceful shutdown"}));
   const std::vector<std::string> before = Ids(0);
   ASSERT_GE(before.size(), 3u);
   const CommandResult restarted = cluster_[0].Run({"restart"});
   ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
-  EXPECT_TRUE(Tells(0, {"n3 left", "on purpose"}));
+  EXPECT_TRUE(Tells(0, {"n3 left", "graceful shutdown"}));
   EXPECT_TRUE(Tells(0, {"n1 (this agent) restarted", "muster restart"}));
   const std::vector<std::string> after = Ids(0);
   ASSERT_GT(after.size(), before.size());
   EXPECT_TRUE(std::equal(before.begin(), before.end(), after.begin())) << "nothing is lost";
   EXPECT_EQ(std::set<std::string>(after.begin(), after.end()).size(), after.size());
   ASSERT_OK(cluster_.StartAgent(2));
-  EXPECT_TRUE(Tells(2, {"n3 (this agent) did not run", "it left the cluster"}));
+  EXPECT_TRUE(Tells(2, {"n3 (this agent) was not running", "it left the cluster"}));
 }
 
 TEST_F(History, TellsBothSidesOfACut) {
   ASSERT_OK(cluster_.StartChain(3));
   PacketFilter filter;
   ASSERT_OK(filter.Cut({cluster_[2].ip()}, {cluster_[0].ip(), cluster_[1].ip()}));
-  EXPECT_TRUE(Tells(0, {"n3 failed", "cut off from the network"}));
-  EXPECT_TRUE(Tells(2, {"n3 (this agent) was cut off", "so far"}));
+  EXPECT_TRUE(Tells(0, {"n3 failed", "the host is down or unreachable"}));
+  EXPECT_TRUE(Tells(2, {"n3 (this agent) was isolated", "so far"}));
   ASSERT_OK(filter.Clear());
   ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
-  EXPECT_TRUE(Tells(2, {"n3 (this agent) was cut off", "s  "}));
+  EXPECT_TRUE(Tells(2, {"n3 (this agent) was isolated", "s  "}));
 }
 
 }  // namespace

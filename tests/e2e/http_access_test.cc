@@ -100,7 +100,7 @@ class HttpAccess : public testing::Test {
 
 TEST_F(HttpAccess, AnotherHostReadsWithAToken) {
   Start();
-  EXPECT_TRUE(cluster_[0].WaitLog("tokens cross the network unencrypted"));
+  EXPECT_TRUE(cluster_[0].WaitLog("tokens are sent unencrypted"));
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, ""), 403));
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, "wrong-0123456789abcdef"), 403));
   const std::string answer = Scrape(kOtherIp, Token("read"), "web-1.example:8500");
@@ -113,12 +113,13 @@ TEST_F(HttpAccess, CommandsSayWhichRightIsMissing) {
   Start({"--http-read=token"});
   const CommandResult none = Run({"members"});
   EXPECT_EQ(none.exit_code, kNotPermitted) << none.out;
-  EXPECT_NE(none.err.find("needs the right 'read'"), std::string::npos) << none.err;
+  EXPECT_NE(none.err.find("needs the 'read' permission"), std::string::npos) << none.err;
   EXPECT_NE(none.err.find("--token-file FILE"), std::string::npos) << none.err;
   EXPECT_EQ(Run({"members"}, "read").exit_code, 0);
   const CommandResult weak = Run({"send", "cache.drop"}, "read");
   EXPECT_EQ(weak.exit_code, kNotPermitted) << weak.out;
-  EXPECT_NE(weak.err.find("needs the right 'use'; this token has only 'read'"), std::string::npos)
+  EXPECT_NE(weak.err.find("needs the 'use' permission; the token grants only 'read'"),
+            std::string::npos)
       << weak.err;
   EXPECT_EQ(Run({"send", "cache.drop"}, "use").exit_code, 0);
   EXPECT_EQ(Run({"leave"}, "use").exit_code, kNotPermitted);
@@ -152,11 +153,11 @@ TEST_F(HttpAccess, TokensAreReadAgain) {
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, "new-0123456789abcdef"), 200));
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, Token("read")), 403)) << "it was withdrawn";
   WriteTokens("read newer-0123456789abcdef\nhunter2");
-  Reload("line 2 does not begin with a right");
+  Reload("line 2 does not begin with a permission");
   EXPECT_EQ(cluster_[0].Log().find("hunter2"), std::string::npos);
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, "new-0123456789abcdef"), 200)) << "the old ones stay";
   WriteTokens("");
-  Reload("has no tokens");
+  Reload("contains no tokens");
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, "new-0123456789abcdef"), 403));
 }
 
@@ -178,7 +179,7 @@ TIMING_TEST_F(HttpAccess, TlsWithACertificateThatChanges, kDiskStall) {
 
   const std::string own_certificate = ReadFile(Path("tls.crt"));
   Write("tls.crt", ReadFile(Path("next.crt")));
-  Reload("does not belong to the certificate");
+  Reload("does not match the certificate");
   Write("old.crt", own_certificate);
   EXPECT_EQ(Run({"members"}, "read", "old").exit_code, 0) << "the old certificate stays";
   Write("tls.key", ReadFile(Path("next.key")));
@@ -200,13 +201,13 @@ TIMING_TEST_F(HttpAccess, AnExpiredCertificateIsNamedAndStopsNoAgent, kDiskStall
   EXPECT_NE(refused.err.find("expired"), std::string::npos) << refused.err;
   const CommandResult sick = cluster_[0].Run({"doctor"});
   EXPECT_EQ(sick.exit_code, 3) << sick.err;
-  EXPECT_NE(sick.out.find("the certificate of the API has expired"), std::string::npos) << sick.out;
+  EXPECT_NE(sick.out.find("the API's TLS certificate has expired"), std::string::npos) << sick.out;
 
   ASSERT_TRUE(MakeTestCertificate(folder, "tls", kAgentIp, 90));
   Reload("taken=http-tokens,tls-cert");
   const CommandResult well = cluster_[0].Run({"doctor"});
   EXPECT_EQ(well.exit_code, 0) << well.err;
-  EXPECT_NE(well.out.find("the certificate of the API is valid for "), std::string::npos)
+  EXPECT_NE(well.out.find("the API's TLS certificate is valid for "), std::string::npos)
       << well.out;
 }
 

@@ -131,7 +131,7 @@ TIMING_TEST_F(Keys, AMissingMemberHoldsARotationUntilItIsForced, kDiskStall) {
 
   const CommandResult forced = cluster_[0].Run({"keys", "rotate", "--force"});
   EXPECT_EQ(forced.exit_code, 0) << forced.err;
-  EXPECT_NE(forced.err.find("cut off"), std::string::npos) << forced.err;
+  EXPECT_NE(forced.err.find("locked out"), std::string::npos) << forced.err;
   EXPECT_NE(forced.err.find("n3"), std::string::npos) << forced.err;
   EXPECT_EQ(ReadFile(KeyFile(1)), ReadFile(KeyFile(0)));
   EXPECT_EQ(ReadFile(KeyFile(2)), old);
@@ -160,12 +160,14 @@ TIMING_TEST_F(Keys, AfterALeakTheThiefIsOutsideWithAllHisKeys, kDiskStall) {
   ASSERT_EQ(cluster_[2].Run({"keys", "add"}).exit_code, 0);  // n3 is the thief
   ASSERT_OK(WriteKeyFile(KeyFile(9)));
   EXPECT_EQ(replace(0, KeyFile(9), "").exit_code, 3);
-  EXPECT_EQ(CountOf(cluster_[0].Run({"keys", "list"}).out, "open: the leaked key still works"), 1u);
+  EXPECT_EQ(CountOf(cluster_[0].Run({"keys", "list"}).out, "warning: the leaked key still works"),
+            1u);
   const CommandResult waits = replace(1, KeyFile(9), "");
-  EXPECT_EQ(CountOf(waits.err, "\n  n3: it has not run this command\n"), 1u) << waits.err;
+  EXPECT_EQ(CountOf(waits.err, "\n  n3: this command has not been run on that member\n"), 1u)
+      << waits.err;
   const CommandResult done = replace(1, KeyFile(9), "--force");
   EXPECT_EQ(done.exit_code, 0) << done.err;
-  EXPECT_EQ(CountOf(done.out, "works on n2, n1\ncut off: n3\n"), 1u) << done.out;
+  EXPECT_EQ(CountOf(done.out, "works on n2, n1\nlocked out: n3\n"), 1u) << done.out;
   for (size_t i = 0; i < 2; ++i) EXPECT_EQ(ReadFile(KeyFile(i)), ReadFile(KeyFile(9)));
   EXPECT_TRUE(WaitUntil(kTestDeadline, [this] { return cluster_[0].StatusOf("n3") == "failed"; }));
   EXPECT_NE(cluster_[2].Run({"join", cluster_[0].ip()}).exit_code, 0);

@@ -194,7 +194,7 @@ TEST_F(PresenceRowsOfAgents, AreListedAndPurgedByCommand) {
     const CommandResult table = scene[0].Run({"presence", "list"});
     EXPECT_EQ(table.exit_code, 0) << table.err;
     for (const std::string& word : {std::string("NAME"), std::string("n1 *"), scene[1].address(),
-                                    stray, std::string("unknown"), std::string("4 rows")}) {
+                                    stray, std::string("unknown"), std::string("4 records")}) {
       EXPECT_NE(table.out.find(word), std::string::npos) << word << " is missing in\n" << table.out;
     }
 

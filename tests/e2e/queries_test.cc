@@ -154,7 +154,7 @@ TEST_F(Queries, WhatHasComeIsShownWhenTheyEndEarly) {
 
   cluster_[1].Kill();
   EXPECT_EQ(cut->WaitExit(), 5);
-  EXPECT_TRUE(Has(cut->Messages(), "broke off the query"));
+  EXPECT_TRUE(Has(cut->Messages(), "aborted the query"));
 
   cluster_[2].Kill();
   ASSERT_OK(cluster_.StartAgent(2));
@@ -172,7 +172,7 @@ TIMING_TEST_F(Queries, AFloodLeavesRoomForAllElse, kSuspicionStall) {
   ASSERT_TRUE(WaitHanging(4));
   const CommandResult refused = Run({"query", "version"});
   EXPECT_EQ(refused.exit_code, 1);
-  EXPECT_TRUE(Has(refused.err, "that is the limit"));
+  EXPECT_TRUE(Has(refused.err, "has reached the limit"));
 
   EXPECT_EQ(Run({"send", "now", "from-an-event", "--wait=all"}).exit_code, 0);
   EXPECT_TRUE(
@@ -196,13 +196,13 @@ TIMING_TEST_F(Queries, TheStatusOfAllNeedsNoHandler, kShortStall) {
   const CommandResult silent = Run({"status", "--all", "--timeout=1s"});
   cluster_[2].Resume();
   EXPECT_EQ(silent.exit_code, 4);
-  EXPECT_TRUE(Has(silent.out, "Sums without n3: "));
+  EXPECT_TRUE(Has(silent.out, "Totals without n3: "));
 
   ASSERT_EQ(cluster_[1].Run({"away", "--for=5m"}).exit_code, 0);
   ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return cluster_[0].StatusOf("n2") == "away"; }));
   const CommandResult away = Run({"status", "--all", kNever});
   EXPECT_EQ(away.exit_code, 0) << away.err;
-  EXPECT_TRUE(Has(away.out, "Sums without n2: "));
+  EXPECT_TRUE(Has(away.out, "Totals without n2: "));
   EXPECT_TRUE(Has(Run({"query", "version", "--member=n2"}).err, "gone: n2"));
 }
 

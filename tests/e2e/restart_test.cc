@@ -207,7 +207,7 @@ TIMING_TEST_F(Upgrade, AProgramThatCannotReplaceTheOldOneLeavesItRunning, kDiskS
   InstallScript("rm " + program_ + "\necho 'ready to start: muster 9.9.9'\n");
   const CommandResult refused = agent().Run({"restart"});
   EXPECT_EQ(refused.exit_code, 1) << refused.out;
-  EXPECT_NE(refused.err.find("the old program keeps running"), std::string::npos) << refused.err;
+  EXPECT_NE(refused.err.find("the old binary is still running"), std::string::npos) << refused.err;
   EXPECT_EQ(StartOf(agent()), started_);
   EXPECT_TRUE(WaitUntil(kTestDeadline, [this] {
     return agent().Log().find("restart.failed") != std::string::npos;
@@ -240,7 +240,7 @@ TIMING_TEST_F(Upgrade, ASignalDuringTheTrialLeavesAtOnce, kDiskStall) {
   std::thread client([this] { EXPECT_FALSE(agent().Call("POST", "/v1/restart").ok()); });
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return fs::exists(program_ + ".runs"); }));
   const absl::Status second = agent().Call("POST", "/v1/restart").status();
-  EXPECT_NE(std::string(second.message()).find("already under way"), std::string::npos) << second;
+  EXPECT_NE(std::string(second.message()).find("already in progress"), std::string::npos) << second;
   const TimePoint begin = Now();
   agent().Terminate();
   ExpectLeftAndNeverFailed();

@@ -178,7 +178,8 @@ TIMING_TEST_F(SealedCluster, AJoinCanBringTheKey, kDiskStall) {
   const CommandResult refused =
       cluster_[joiner].Run({"join", cluster_[0].ip(), "--key-file", other});
   EXPECT_EQ(refused.exit_code, 1);
-  EXPECT_TRUE(absl::StrContains(refused.err, "would lose those that do not have this key"))
+  EXPECT_TRUE(
+      absl::StrContains(refused.err, "would lose contact with those that do not have this key"))
       << refused.err;
 }
 
@@ -206,8 +207,9 @@ TEST_F(SealedCluster, ASignalReadsTheKeyFileAgain) {
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Status(0, "encryption")["keys"] == 2; }));
   EXPECT_EQ(Status(0, "encryption")["key"], seal::KeyIdText(next.id()));
   reload("scribble\n");
-  EXPECT_TRUE(
-      WaitUntil(kTestDeadline, [&] { return HasText(0, "encryption", "line 1 is not a key"); }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
+    return HasText(0, "encryption", "line 1 is not a valid encryption key");
+  }));
   EXPECT_EQ(Status(0, "encryption")["keys"], 2) << "the old keys stay";
   reload(next.ToText() + "\n");
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Status(0, "encryption")["keys"] == 1; }));

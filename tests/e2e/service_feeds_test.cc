@@ -121,7 +121,7 @@ TIMING_TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff, kDiskStall) {
   for (const std::vector<std::string>& command :
        {std::vector<std::string>{"services"}, std::vector<std::string>{"owner", "cron"}}) {
     EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
-      return cluster_[2].Run(command).err.starts_with("warning: cut off");
+      return cluster_[2].Run(command).err.starts_with("warning: isolated");
     })) << command[0];
   }
   const auto others_failed = [&] {
@@ -132,7 +132,7 @@ TIMING_TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff, kDiskStall) {
       << "no server accepts";
   EXPECT_TRUE(HoldsFor(Duration::Seconds(2), [&] { return ReadFile(Path("upstream")) == before; }))
       << ReadFile(Path("upstream"));
-  EXPECT_TRUE(Contains(feed->Messages(), "cut off")) << feed->Messages();
+  EXPECT_TRUE(Contains(feed->Messages(), "isolated")) << feed->Messages();
 
   ASSERT_OK(filter.Clear());
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Discovered() == "12"; }))

@@ -100,7 +100,8 @@ TIMING_TEST_F(UserEvents, ReceiptsNameTheSilentMember, kDiskStall) {
   EXPECT_EQ(some.exit_code, 0) << some.err;
   const CommandResult missing = Run(0, {"send", "a", "--wait", "all", "--timeout", "1s"});
   EXPECT_EQ(missing.exit_code, 4) << missing.err;
-  EXPECT_NE(missing.err.find("received by 2 of 3; not by: n3 ("), std::string::npos) << missing.err;
+  EXPECT_NE(missing.err.find("received by 2 of 3; not confirmed by: n3 ("), std::string::npos)
+      << missing.err;
   cluster_[2].Resume();
 }
 

@@ -110,7 +110,8 @@ TIMING_TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut, e2e::kDisk
        "GET /v1/services?name=db&wait=10m&index=" + services->value("version", ""));
   Open(&streams, 530, read_only(), "GET /v1/events?type=user");
   for (ApiClient& stream : streams) ASSERT_TRUE(stream.Gets("event: hello"));
-  EXPECT_TRUE(ApiClient(read_only(), "GET /v1/events").Gets("the limit is 1000 for this client"));
+  EXPECT_TRUE(ApiClient(read_only(), "GET /v1/events")
+                  .Gets("the limit is 1000; the agent's user and root may"));
   for (int port = 1; port <= 60; ++port) {
     holds.emplace_back(agent().socket(), absl::StrCat("PUT /v1/services/web:", port, "?hold=1"));
     ASSERT_TRUE(holds.back().Gets(R"("status":"up")"));
@@ -124,7 +125,7 @@ TIMING_TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut, e2e::kDisk
            {"run", "--service", "api:80", "--check", "exec:true", "--", "sleep", "20"}}) {
     const e2e::CommandResult refused = agent().Run(command);
     EXPECT_TRUE(absl::StrContains(refused.err, "the limit is 1200")) << refused.err;
-    EXPECT_TRUE(absl::StrContains(refused.err, "stop a program that follows")) << refused.err;
+    EXPECT_TRUE(absl::StrContains(refused.err, "stop a client such as")) << refused.err;
   }
   ExpectCommandsAndGossipWork();
   ExpectLimitsOfHandlers("1024\n");
