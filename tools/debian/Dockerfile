@@ -1,9 +1,9 @@
-# An image with the Debian package, for the architecture of the builder. 'podman' works alike.
+# Builds an image with the Debian package, for the builder's architecture. Podman works, too.
 #
 #   tools/package image && docker build --file tools/debian/Dockerfile --tag muster image
 #   docker run --network host --volume muster:/var/lib/muster muster
 #
-# For a package of another distribution, name its image: --build-arg BASE=ubuntu:24.04
+# To use a package for another distribution, set its image: --build-arg BASE=ubuntu:24.04
 ARG BASE=debian:12-slim
 FROM $BASE
 COPY muster_*.deb /tmp/

@@ -32,7 +32,7 @@ def write_balancer_files(page: str, folder: pathlib.Path) -> None:
         path = folder / (name if how == "file" else f"{name}.append")
         path.parent.mkdir(parents=True, exist_ok=True)
         verb = "Copy this to" if how == "file" else "Append this to"
-        path.write_text(f"# {verb} /etc/{name}. The manual's {page} has all steps.\n{text}",
+        path.write_text(f"# {verb} /etc/{name}. For all steps, see {page} in the manual.\n{text}",
                         encoding="utf-8")
 
 
