@@ -1,15 +1,15 @@
-# Alerts for Prometheus. Each agent tells what it sees. muster_info adds the name of its cluster.
+# Alerts for Prometheus. Each agent reports its own view, and muster_info adds its cluster name.
 # A job can have any name and several clusters. An instance counts once, even if two jobs scrape it.
 groups:
   - name: muster
     rules:
-      # An agent that is cut off itself shows all others as failed, so it does not count.
+      # An isolated agent reports all other members as failed, so it is excluded.
       - record: muster:failed_members
         expr: >
           (muster_members{status="failed"} unless on (job, instance) muster_isolated == 1)
           * on (job, instance) group_left (cluster) muster_info
 
-      # What half of the agents see. A quantile can lie between two values, so take the next one.
+      # Uses the median over all agents. If it falls between two values, the higher one is used.
       - alert: MusterMembersFailed
         expr: >
           min by (cluster) (muster:failed_members
@@ -21,11 +21,12 @@ groups:
         annotations:
           summary: 'failed members in cluster {{ $labels.cluster }}: {{ $value }}'
           description: >
-            "muster members --status failed" names them, and "muster member NAME" says why. If a
-            host will not come back, "muster force-leave NAME" ends this alert.
+            List them with "muster members --status failed", and run "muster member NAME" to see why
+            one failed. If a host is permanently gone, run "muster force-leave NAME" to resolve this
+            alert.
 
-      # What half of the agents see. If your targets have a label "zone" of their own, Prometheus
-      # renames that of Muster to "exported_zone".
+      # Fires if at least half of the agents report the loss. If your targets have their own "zone"
+      # label, Prometheus renames Muster's label to "exported_zone".
       - alert: MusterZoneLost
         expr: >
           avg by (cluster, zone) (max by (cluster, zone, instance) (
@@ -37,9 +38,10 @@ groups:
         annotations:
           summary: 'zone {{ $labels.zone }} of cluster {{ $labels.cluster }} is lost'
           description: >
-            "muster doctor" says since when. Check the link to that zone, and its power.
+            Run "muster doctor" to see when its members failed. Check the network link to that zone
+            and the power of its hosts.
 
-      # Also if only the smaller part is left to tell it. An agent that is alone has its own alert.
+      # Fires even if only the minority can report it. An isolated agent has a separate alert.
       - alert: MusterMostMembersGone
         expr: >
           max by (cluster) (
@@ -49,27 +51,30 @@ groups:
             * on (job, instance) group_left (cluster) muster_info)
         labels: {severity: page}
         annotations:
-          summary: 'more than half of cluster {{ $labels.cluster }} is gone'
+          summary: 'more than half of the members of cluster {{ $labels.cluster }} have failed'
           description: >
-            They failed, or the network is split. Compare "muster members" on hosts of both sides.
+            Either these members are down, or there is a network partition. Compare the output of
+            "muster members" on hosts on both sides.
 
       - alert: MusterAgentCutOff
         expr: muster_isolated == 1
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: '{{ $labels.instance }} hears no other member'
+          summary: '{{ $labels.instance }} is isolated from all other members'
           description: >
-            Its list of members may be wrong. Check its network, and port 7946 for UDP and TCP.
+            Its member list may be stale. Check its network, and that port 7946 is open for UDP and
+            TCP.
 
       - alert: MusterPeersDisagree
         expr: muster_agreement_agreeing < muster_agreement_peers
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'peers of {{ $labels.instance }} have had another list of members for 5 minutes'
+          summary: 'peers of {{ $labels.instance }} have had a different member list for 5 minutes'
           description: >
-            "muster status" on that host names them. The network between some hosts is impaired.
+            The network between some hosts is impaired. Run "muster status" on that host to list the
+            peers that disagree.
 
       - record: muster:instances_up
         expr: >
@@ -78,8 +83,8 @@ groups:
               "service", "$1", "exported_service", "(.+)")
             * on (job, instance) group_left (cluster) muster_info)
 
-      # A dead service leaves the lists after ten minutes, so this remembers its name for a day.
-      # With too many names, a service can also have moved into "(other)".
+      # A dead service is delisted after ten minutes, so this rule remembers its name for a day.
+      # If there are too many service names, a service may instead be counted under "(other)".
       - alert: MusterServiceDown
         expr: >
           muster:instances_up == 0
@@ -91,21 +96,22 @@ groups:
         labels: {severity: page}
         annotations:
           summary: 'no instance of {{ $labels.service }} is up in cluster {{ $labels.cluster }}'
-          description: '"muster services NAME -o wide" or "muster history NAME" says why.'
+          description: >
+            To find the cause, run "muster services NAME -o wide" or "muster history NAME".
 
-      # The series of an agent vanish with it, so the alerts above need one that still answers.
-      # This remembers a cluster for a day, also if its targets leave a service discovery.
+      # An agent's series disappear when it stops, so the alerts above need an agent that responds.
+      # This rule remembers a cluster for a day, even if service discovery drops its targets.
       - alert: MusterClusterLost
         expr: max by (cluster) (max_over_time(muster_info[1d])) unless on (cluster) muster_info
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'Prometheus reaches no agent of cluster {{ $labels.cluster }}'
+          summary: 'Prometheus cannot scrape any agent in cluster {{ $labels.cluster }}'
           description: >
-            Its hosts are down or unreachable, or they are no longer targets. No other alert can
-            fire for this cluster. If you have retired it, silence this alert for a day.
+            Its hosts are down, unreachable or no longer scrape targets, so no other alert can fire
+            for this cluster. If you have decommissioned it, silence this alert for a day.
 
-      # A target is an agent if it has responded as one, or if its job has the name in the manual.
+      # A target counts as an agent if it has reported muster_info, or if its job is named "muster".
       - record: muster:job_up
         expr: >
           max by (job) (
@@ -117,7 +123,8 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'Prometheus reaches no agent{{ with $labels.job }} of the job {{ . }}{{ end }}'
+          summary: >-
+            Prometheus cannot scrape any agent{{ with $labels.job }} in job {{ . }}{{ end }}
           description: >
-            The other alerts cannot fire. Check the scraped hosts, and their settings "http",
-            "http-read" and "http-hosts".
+            The other alerts cannot fire. Check that the scraped hosts are up, and check their
+            "http", "http-read" and "http-hosts" settings.

@@ -25,8 +25,9 @@ tests:
             exp_annotations:
               summary: 'failed members in cluster blue: 1'
               description: >
-                "muster members --status failed" names them, and "muster member NAME" says why. If a
-                host will not come back, "muster force-leave NAME" ends this alert.
+                List them with "muster members --status failed", and run "muster member NAME" to see
+                why one failed. If a host is permanently gone, run "muster force-leave NAME" to
+                resolve this alert.
       - {eval_time: 5m, alertname: MusterMostMembersGone}
       - {eval_time: 30s, alertname: MusterAgentCutOff}
       - eval_time: 2m
@@ -34,9 +35,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: muster, instance: c}
             exp_annotations:
-              summary: 'c hears no other member'
+              summary: 'c is isolated from all other members'
               description: >
-                Its list of members may be wrong. Check its network, and port 7946 for UDP and TCP.
+                Its member list may be stale. Check its network, and that port 7946 is open for UDP
+                and TCP.
 
   - name: two agents count different numbers of failed members
     interval: 30s
@@ -54,8 +56,9 @@ tests:
             exp_annotations:
               summary: 'failed members in cluster blue: 41'
               description: >
-                "muster members --status failed" names them, and "muster member NAME" says why. If a
-                host will not come back, "muster force-leave NAME" ends this alert.
+                List them with "muster members --status failed", and run "muster member NAME" to see
+                why one failed. If a host is permanently gone, run "muster force-leave NAME" to
+                resolve this alert.
       - {eval_time: 8m, alertname: MusterMembersFailed}
 
   - name: the link of ams breaks for a while; c stands there, and the target b has a label "zone"
@@ -82,7 +85,8 @@ tests:
             exp_annotations:
               summary: 'zone ams of cluster blue is lost'
               description: >
-                "muster doctor" says since when. Check the link to that zone, and its power.
+                Run "muster doctor" to see when its members failed. Check the network link to that
+                zone and the power of its hosts.
       - {eval_time: 6m, alertname: MusterZoneLost}
 
   - name: a split network, of which Prometheus sees the smaller side
@@ -103,10 +107,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, cluster: blue}
             exp_annotations:
-              summary: 'more than half of cluster blue is gone'
+              summary: 'more than half of the members of cluster blue have failed'
               description: >
-                They failed, or the network is split. Compare "muster members" on hosts of both
-                sides.
+                Either these members are down, or there is a network partition. Compare the output
+                of "muster members" on hosts on both sides.
 
   - name: a cluster that is well, in which lists differ for a moment
     interval: 30s
@@ -127,9 +131,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: muster, instance: a}
             exp_annotations:
-              summary: 'peers of a have had another list of members for 5 minutes'
+              summary: 'peers of a have had a different member list for 5 minutes'
               description: >
-                "muster status" on that host names them. The network between some hosts is impaired.
+                The network between some hosts is impaired. Run "muster status" on that host to list
+                the peers that disagree.
 
   - name: the scraped agents die one after the other
     interval: 30s
@@ -143,10 +148,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: muster}
             exp_annotations:
-              summary: 'Prometheus reaches no agent of the job muster'
+              summary: 'Prometheus cannot scrape any agent in job muster'
               description: &check_the_hosts >
-                The other alerts cannot fire. Check the scraped hosts, and their settings "http",
-                "http-read" and "http-hosts".
+                The other alerts cannot fire. Check that the scraped hosts are up, and check their
+                "http", "http-read" and "http-hosts" settings.
 
   - name: a service dies, and later leaves the lists
     interval: 1m
@@ -164,7 +169,8 @@ tests:
           - exp_labels: {severity: page, cluster: shop, service: web}
             exp_annotations:
               summary: 'no instance of web is up in cluster shop'
-              description: '"muster services NAME -o wide" or "muster history NAME" says why.'
+              description: >
+                To find the cause, run "muster services NAME -o wide" or "muster history NAME".
       - {eval_time: 50m, alertname: MusterServiceDown, exp_alerts: *web_is_down}
 
   - name: one job has three clusters; red loses power, and green leaves the service discovery
@@ -185,13 +191,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, cluster: green}
             exp_annotations:
-              summary: 'Prometheus reaches no agent of cluster green'
+              summary: 'Prometheus cannot scrape any agent in cluster green'
               description: &cluster_is_lost >
-                Its hosts are down or unreachable, or they are no longer targets. No other alert can
-                fire for this cluster. If you have retired it, silence this alert for a day.
+                Its hosts are down, unreachable or no longer scrape targets, so no other alert can
+                fire for this cluster. If you have decommissioned it, silence this alert for a day.
           - exp_labels: {severity: page, cluster: red}
             exp_annotations:
-              summary: 'Prometheus reaches no agent of cluster red'
+              summary: 'Prometheus cannot scrape any agent in cluster red'
               description: *cluster_is_lost
       - {eval_time: 15m, alertname: MusterNoAgentScraped}
       - eval_time: 25m
@@ -199,7 +205,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: x}
             exp_annotations:
-              summary: 'Prometheus reaches no agent of the job x'
+              summary: 'Prometheus cannot scrape any agent in job x'
               description: *check_the_hosts
 
   - name: no agent responds in the first minutes
@@ -212,7 +218,9 @@ tests:
         alertname: MusterNoAgentScraped
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: Prometheus reaches no agent, description: *check_the_hosts}
+            exp_annotations:
+              summary: Prometheus cannot scrape any agent
+              description: *check_the_hosts
       - {eval_time: 7m, alertname: MusterNoAgentScraped}
 
   - name: one of three agents sees failures, and two jobs scrape it
