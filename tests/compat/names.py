@@ -38,7 +38,8 @@ def of_program(program: str) -> Facts:
         found["muster"].add(command)
         own = output_of(program, *command.split(), "--help").partition("\nGlobal flags")[0]
         found[f"muster {command}"] = flags_in(own)
-    types = output_of(program, "events", "--help").partition("All types:")[2]
+    # The first wording is that of 0.11.0 and older.
+    _, types = re.split("All types:|The event types are:", output_of(program, "events", "--help"))
     found["types of events"] = set(re.findall(r"[\w.]+", re.split(r"\n(?! )", types)[0]))
     return found
 

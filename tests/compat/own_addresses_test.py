@@ -71,7 +71,7 @@ class OwnAddresses(unittest.TestCase):
                      "feed prometheus --service api --status up --to - --once"):
             done = subprocess.run([self.new, hosts.TIMEOUT, *self.older.command(line)[1:]],
                                   capture_output=True)
-            self.assertIn(b"needs Muster 0.11.0", done.stderr)
+            self.assertIn(b"requires Muster 0.11.0", done.stderr)
 
     def test_2_the_agent_says_so(self) -> None:
         checks = self.owner.ask("POST", "/v1/doctor")["checks"]

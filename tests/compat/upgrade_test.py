@@ -53,7 +53,7 @@ class Upgrade(unittest.TestCase):
         members = host.ask("GET", "/v1/members")["members"]
         has_oldest = any(each["agent"] in ("0.1.0", "0.2.0") for each in members)
         for answer in host.ask("GET", "/v1/keys"), host.ask("POST", "/v1/doctor"):
-            self.assertEqual("older members" in str(answer), has_oldest, answer)
+            self.assertEqual("members run an old version" in str(answer), has_oldest, answer)
 
     @timing.test(limit=STALL_LIMIT, disk=tempfile.gettempdir())
     def test_1_an_upgrade_and_a_rollback_miss_no_member_or_service(self):

@@ -59,7 +59,7 @@ class Site:
 
 
 def doctor_is_content(client):
-    client.doctor_says("resolver ok programs find")
+    client.doctor_says("resolver ok applications can resolve")
 
 
 def start_without_and_with(client, name, path):
@@ -142,7 +142,7 @@ class ResolversTest(RackTest):
             until(lambda: [client.glibc("web"), client.musl("web")], [ips(site.servers[:1])] * 2)
             if kind == "service":
                 doctor_is_content(client)
-        client.doctor_says("hides 'search service.muster.internal'")
+        client.doctor_says("overrides 'search service.muster.internal'")
 
     def test_the_agent_as_first_name_server_serves_glibc_and_doctor_names_the_limits(self):
         site = Site(self.rack, 'dns = "127.0.0.2:53"')
@@ -152,7 +152,7 @@ class ResolversTest(RackTest):
         until(client.glibc, ips(site.servers))
         until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
         doctor_is_content(client)
-        client.doctor_says("only for glibc")
+        client.doctor_says("only with glibc")
         client.append("/etc/resolv.conf", "options rotate\n")
         client.doctor_says("remove 'rotate'")
 

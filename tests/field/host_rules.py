@@ -8,6 +8,7 @@ from truth import Facts, Mark, State
 from views import Row
 
 READER_WAITS = 30  # seconds
+NO_ADDRESS = ("cannot find an address", "found no address")  # this version, and up to 0.11.0
 
 
 def judge_exit(host: Facts, code: int, is_wanted: bool, last_words: str) -> str:
@@ -15,7 +16,7 @@ def judge_exit(host: Facts, code: int, is_wanted: bool, last_words: str) -> str:
     if is_wanted and code in (0, -signal.SIGKILL, -signal.SIGTERM) or host.may_exit and code >= 0:
         return ""
     # It may refuse to start without a network, or if it cannot write a new data folder.
-    has_no_network = not host.is_plugged or "found no address" in last_words
+    has_no_network = not host.is_plugged or any(text in last_words for text in NO_ADDRESS)
     has_no_folder = host.had(Mark.BAD_DISK) and not host.member_id
     if code == 1 and host.state is not State.UP and (has_no_network or has_no_folder):
         return ""

@@ -101,7 +101,8 @@ class BesideAgents:
         until(lambda: shown(first, "n3"), [("failed", "process gone")])
         # Releases put these facts into different sentences.
         cause = first.ask("GET", "/v1/members/n3/why")["cause"]
-        for fact in "its agent does not run", "connections to 10.22.0.3:7946", "refuse":
+        self.assertRegex(cause, "its agent (is not running|does not run)")
+        for fact in "connections to 10.22.0.3:7946", "refuse":
             self.assertIn(fact, cause)
         self.assertIn(cause, self.said(first, "why n3"))
 

@@ -58,7 +58,7 @@ class RingTest(LibraryTest):
             until(lambda: len(member.members("cache")) <= 5)
         agent.says("owners k --count 65", 2, "from 1 to 64")
         agent.says("owners k --count 5", 0, "only 4 of 5")
-        agent.says("owners k --service none", 3, "nobody can own")
+        agent.says("owners k --service none", 3, "there is no owner")
 
     def test_a_rotation_names_members_with_a_key_from_memory_or_a_secret(self):
         agent = self.start_agent()
@@ -78,8 +78,8 @@ class RingTest(LibraryTest):
         for *settings, text in ((f"key-file={secret}", "symbolic link"),
                                 (f"key={self.key[:30]}", "'key'"),
                                 (f"key-secret={self.key.strip()}", "not shown"),
-                                ("key=a", "key-file=b", "several ways"),
-                                ("events=member.dead", "no event has")):
+                                ("key=a", "key-file=b", "set more than once"),
+                                ("events=member.dead", "matches no event type")):
             error = error_of(program.open, "name=a", *settings)
             self.assertIn(text, error.text)
             self.assertNotIn(self.key[:30], error.text)
@@ -119,4 +119,5 @@ class RingTest(LibraryTest):
         program = self.python_on(self.host_without_key())
         program.open("name=a")
         self.assertIn("control this member", program.event("log").detail)
-        self.assertIn("this member uses no key", error_of(program.replace_key, self.key).text)
+        self.assertIn("this member uses no encryption key",
+                      error_of(program.replace_key, self.key).text)

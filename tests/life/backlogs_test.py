@@ -55,7 +55,7 @@ class BacklogsTest(RackTest):
         self.start_with_backlog(self.handler("old"))
         until(lambda: self.got("old"), ["1"])
         write(self.config, self.handler("new"))
-        self.assertRegex(self.host.muster("reload"), "^0 .*note: the handler .* continues")
+        self.assertRegex(self.host.muster("reload"), "^0 .*note: the handler .* takes over")
         stays(lambda: self.got("new"), [], 0.5)
         self.gate.touch()
         until(lambda: self.got("new"), NUMBERS[1:])

@@ -62,7 +62,7 @@ class CausesTest(RackTest):
         assert cause_of(host, "join 10.22.0.1") == "own_address"
         assert cause_of(host, "join 10.9.9.9") == "peer_unreachable"
         host.says("join 10.9.9.9", 1, "ip route get 10.9.9.9")
-        host.says("join fd00::9", 1, "name a peer that has an IPv4 address")
+        host.says("join fd00::9", 1, "join a peer that has an IPv4 address")
         assert cause_of(host, "join nowhere.test") == "name_server_silent"
         other.start()
         assert cause_of(host, "join 10.22.0.2") == "other_cluster"
@@ -74,7 +74,7 @@ class CausesTest(RackTest):
         host.start()
         until(lambda: host.get("/v1/status")["join"].get("problem", {}).get("cause"),
               "join_command_output")
-        assert "host runs" not in host.says("doctor", 3, "not JSON", "| jq -r")
+        assert "host is up" not in host.says("doctor", 3, "not JSON", "| jq -r")
 
     def test_a_time_limit_ends_a_command_whatever_it_waits_for(self):
         host = self.rack.start(1)[0]

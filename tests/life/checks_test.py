@@ -151,8 +151,8 @@ class ChecksTest(RackTest):
             f"/a?b {host.ip}:8080 None", "/?c 127.0.0.1:8080 None", "/v6 [::1] None",
             "/local localhost None", "/site web.test None",
             *(f"/{status} {host.ip}:8080 None" for status in (301, 302, 401))}, requests(self.rack)
-        said = host.says("doctor", 3, "follows no redirect", "no program listens on port 81",
-                         "correct the port in the URL")
+        said = host.says("doctor", 3, "does not follow redirects",
+                         "no process is listening on port 81", "correct the port in the URL")
         assert "hunter2" not in said + host.log() + json.dumps(host.get("/v1/services"))
         assert libraries(host) == []
 
@@ -189,7 +189,7 @@ class ChecksTest(RackTest):
         until(lambda: up(host), {"good", "blind"})
         assert requests(self.rack) == {"/good web.test web.test", f"/blind {host.ip}:8080 None"}
         for service, parts in {
-                "signer": ("check-ca",), "name": (f"is not for {host.ip}", "set check-host"),
+                "signer": ("check-ca",), "name": (f"is not valid for {host.ip}", "set check-host"),
                 "plain": ("change https to http",), "tls": ("change http to https",),
                 "lost": ("does not resolve", "web.test")}.items():
             until(lambda: [part for part in parts if part not in str(logged(host, service))], [])
@@ -260,7 +260,7 @@ class ChecksTest(RackTest):
                             json.dumps({"check": url, "every": "200ms"}))
 
         for url in (f"http://{other.ip}:8080/", "http://web.test/"):
-            assert "reaches only this host" in json.dumps(register(url)), url
+            assert "may only connect to this host" in json.dumps(register(url)), url
         host.sh("ip address add 10.22.0.99/32 dev eth0")
         register("http://10.22.0.99:8080/")
         until(lambda: up(host), {"web"})

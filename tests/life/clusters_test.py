@@ -111,7 +111,7 @@ class ClustersTest(RackTest):
         rename(host, "prod")
         host.succeeds("send note early")
         host.succeeds(f"join {prod.ip}")
-        host.says("history", 0, "set aside in")
+        host.says("history", 0, "archived in")
         host.succeeds("send note late --wait all")
 
         def notes(each):
@@ -132,7 +132,7 @@ class ClustersTest(RackTest):
         staging[2].succeeds(f"join {staging[1].ip}")
         wanted = {"db": "prod", "prod": "prod", "mine": "early"}
         for host in staging[:3]:
-            host.says("history", 0, "set aside in", "events-of-staging.db")
+            host.says("history", 0, "archived in", "events-of-staging.db")
             until(lambda: values(host), wanted)
         staging[0].succeeds("restart")
         stays(lambda: values(prod[0]), wanted, 2)
@@ -143,13 +143,13 @@ class ClustersTest(RackTest):
         rename(host, "prod")
         host.succeeds(f"join {prod.ip}")
         until(lambda: values(host), {"db": "prod", "prod": "prod"})
-        remedy = re.search(r"run: muster (restart \S+)", host.says("doctor", 3, "set aside"))[1]
+        remedy = re.search(r"run: muster (restart \S+)", host.says("doctor", 3, "were archived"))[1]
         rename(host, "staging")
         until(lambda: values(host), {"db": "staging", "staging": "staging"})
         rename(host, "prod")
         until(lambda: values(host), {"db": "prod", "prod": "prod"})
         host.succeeds(f"join {prod.ip}")
-        host.says("restart --restore ../nothing", 2, "nothing is set aside", "../nothing")
+        host.says("restart --restore ../nothing", 2, "there is no archived data", "../nothing")
         host.succeeds(remedy)
         until(lambda: values(prod).get("staging"), "staging")
 
@@ -249,7 +249,7 @@ class ClustersTest(RackTest):
         for host in prod:
             host.succeeds("restart")
         self.join(prod[0], staging[0])
-        staging[0].says("status --check", 3, "set aside")  # prod has no key `staging`
+        staging[0].says("status --check", 3, "were archived")  # prod has no key `staging`
         staging[0].succeeds("restart")
         for host in (staging[0], *prod):
             until(lambda: values(host), {"db": "prod", "prod": "prod"})
@@ -265,7 +265,7 @@ class ClustersTest(RackTest):
         self.join(new, prod)
         for host in (moved, new, prod):
             until(lambda: values(host), {"db": "prod", "prod": "prod"})
-        moved.says("status --check", 3, "set aside", "--restore")
+        moved.says("status --check", 3, "were archived", "--restore")
 
     def test_the_check_fails_until_the_operator_has_looked_at_an_archive(self):
         hosts, others = self.form("old", 2), [self.start("new") for _ in range(2)]
@@ -273,11 +273,11 @@ class ClustersTest(RackTest):
         for host in hosts:
             rename(host, "new")
             self.join(host, others[0])
-            host.says("status --check", 3, "set aside", "events-of-old.db")
+            host.says("status --check", 3, "were archived", "events-of-old.db")
             until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
         hosts[0].kill()
         hosts[0].start()
-        said = hosts[0].says("status --check", 3, "set aside")
+        said = hosts[0].says("status --check", 3, "were archived")
         hosts[0].succeeds(re.search(r"run: muster (restart \S+)", said)[1])
         hosts[1].succeeds("restart")
         for host in (*hosts, *others):
@@ -289,18 +289,18 @@ class ClustersTest(RackTest):
         write(f"{host.data}.toml", "", 0o600)
         for _ in range(2):
             host.succeeds("restart")
-            host.says("status --check", 3, "was in the cluster 'shop'", 'cluster = "shop"')
+            host.says("status --check", 3, "was in cluster 'shop'", 'cluster = "shop"')
         rename(host, "shop")
         meet([host, peer])
         save([host])
         host.says("status --check", 0)
         write(f"{host.data}.toml", "", 0o600)
         host.succeeds("restart")
-        host.says("status --check", 3, "was in the cluster 'shop'")
+        host.says("status --check", 3, "was in cluster 'shop'")
         host.succeeds(f"force-leave {peer.name}")
         host.says("status --check", 0)
 
     def test_being_alone_after_an_explicit_rename_is_only_a_note(self):
         host, _ = self.form("shop", 2)
         rename(host, "default")
-        host.says("status --check", 0, "has reached no member since it left the cluster 'shop'")
+        host.says("status --check", 0, "has not reached any member since it left cluster 'shop'")

@@ -63,10 +63,10 @@ class ConfigFolderTest(RackTest):
         config = self.lay_out("chmod 1777 .; chmod 666 muster.toml; mv muster.d later")
         host = self.rack.add(f"--config={config}")
         host.start()
-        self.assertIn(f"every user can write {config}", host.log())
+        self.assertIn(f"{config} is world-writable", host.log())
         os.rename(config.parent / "later", config.parent / "muster.d")
         os.chown(config.parent / "muster.d", NOBODY, NOBODY)
-        self.assertRegex(host.muster("reload"), "^0 .*every user can write .* are ignored")
+        self.assertRegex(host.muster("reload"), "^0 .*is world-writable.* are ignored")
         until(lambda: [each["service"] for each in host.get("/v1/services")["services"]], ["plain"])
 
     def test_a_config_that_was_assembled_from_its_folder_counts_once(self):

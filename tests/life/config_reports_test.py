@@ -32,12 +32,12 @@ INEFFECTIVE = [
     ("", ['type = "gap", name = "a"'], "runs for every gap"),
     ("", ['type = "gap", tags = { a = "b" }'], "runs for every gap"),
     ("", ['type = "gap"', 'type = ["gap", "user"], name = "a"'], None),
-    *(("", [f"name = '{name}'"], "no name can match") for name in ("a|b", "{a,b}", "^a", "a b")),
+    *(("", [f"name = '{name}'"], "can never match") for name in ("a|b", "{a,b}", "^a", "a b")),
     ("", [f"name = '{name}'" for name in ("a:b/c-?.*", "[!|]", r"a\.b")], None),
-    *(("", [f'tags = ["{tag}"]'], "no tag can have") for tag in ("=a", "role:web", "ro*=web")),
+    *(("", [f'tags = ["{tag}"]'], "invalid tag name") for tag in ("=a", "role:web", "ro*=web")),
     ("", ['tags = { "a/b.c" = "x|y" }'], None),
     *(("", [f'type = "query"{first}', 'type = "query", name = "ab", tags = { a = "b" }'],
-       "number 2 never gets a query, because [[handler]] number 1")
+       "number 2 never receives a query, because [[handler]] number 1")
       for first in ("", ', name = "a*"', ', name = "ab"', ', tags = { a = "b" }')),
     ("", [f'type = "query"{more}' for more in
           (', tags = { a = "b" }', ', name = "a?"', ', name = "a*"', "")], None),
@@ -137,7 +137,7 @@ class ConfigReportsTest(RackTest):
             write(self.folder / str(number), "")
         said = self.host.says("reload", 0, "2 more entries of")
         self.assertEqual([said.count(part) for part in
-                          ("never runs", "cannot run", "omits 1", " is not read")],
+                          ("never runs", "cannot run", "(1 omitted)", " is not read")],
                          [100, 100, 2, 1000])
 
     def test_a_failed_reload_is_shown_until_one_succeeds(self):
@@ -166,11 +166,11 @@ class ConfigReportsTest(RackTest):
             return self.host.says("doctor", 3 if any(gauges[:2]) else 0, *parts)
         self.host.start()
         changed, missing = "no-batch = true\nmax-members = 9", 'key-file = "/no/such"'
-        step(changed, "reload", 0, [0, 0, 2], "wait for 'muster restart': max-members, no-batch")
+        step(changed, "reload", 0, [0, 0, 2], "require 'muster restart': max-members, no-batch")
         step("wrong = 1", "reload", 1, [1, 0, 2], "the last reload failed", "no-batch")
         self.assertNotIn(" config ", step(changed, "restart", 0, [0, 0, 0]))
         step(missing, "restart", 1, [0, 1, 0], "the last restart failed", "/no/such")
         step(missing, "reload", 0, [0, 1, 3], "the last restart failed")
         step(changed, "reload", 0, [0, 0, 0])
         write(f"{self.host.data}/keys", self.host.run("keygen -q")[1], 0o600)
-        step(changed, "reload", 0, [0, 0, 1], "wait for 'muster restart': encryption")
+        step(changed, "reload", 0, [0, 0, 1], "require 'muster restart': encryption")

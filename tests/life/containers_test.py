@@ -68,9 +68,9 @@ class ContainersTest(RackTest):
 
     def test_addresses_that_no_other_host_could_use_are_refused(self):
         host, = self.rack.start(1)
-        for address, words in (("127.0.0.1", "loopback"), ("0.0.0.0", "one host"),
+        for address, words in (("127.0.0.1", "loopback"), ("0.0.0.0", "a single host"),
                                ("web", "not an IP"),
-                               ("224.0.0.1", "one host"), ("fe80::1", "link-local"),
+                               ("224.0.0.1", "a single host"), ("fe80::1", "link-local"),
                                (f"{A}:80", f"write only {A}")):
             error = offer(host, address=address)["error"]
             assert words in f"{error['message']} {error['hint']}", error
@@ -117,7 +117,7 @@ class ContainersTest(RackTest):
         gets(fra1, fra2, ams)
         gateway.says("tags set zone=fra", 0)
         gets(fra1, fra2)
-        gateway.says("services --near", 0, "2 up; only those in zone fra")
+        gateway.says("services --near", 0, "2 up; showing only this host's zone (fra)")
         for _ in range(2):
             offer(fra2, status="down")
             gets(fra1, ams)
@@ -126,7 +126,7 @@ class ContainersTest(RackTest):
         assert "too few instances of web are up in zone fra" in gateway.log()
         offer(fra2, status="down")
         gets(fra1, ams)
-        assert f"{ams.ip}:8080 comes and goes" not in gateway.log()
+        assert f"{ams.ip}:8080 is flapping" not in gateway.log()
         for host in fra1, fra2:
             until(lambda: host.get("/v1/members/n1")["tags"], {"zone": "fra"})
         assert {host.muster("owner job --near -q") for host in (gateway, fra1, fra2)} in (

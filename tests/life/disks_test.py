@@ -144,7 +144,7 @@ class DisksTest(RackTest):
 
         try:
             host.succeeds("restart")
-            host.says("status", 0, "the disk does not answer")
+            host.says("status", 0, "the disk is not responding")
             meet([sender, host])
             sender.succeeds("send row frozen --wait all")
             until(values, ["kept"])

@@ -88,7 +88,7 @@ class DownServicesTest(RackTest):
 
     def test_a_listener_on_the_loopback_is_named_until_it_moves(self):
         host = start_with_checks(self.rack, web="tcp")
-        host.says("doctor", 3, "no program listens on port 8080")
+        host.says("doctor", 3, "no process is listening on port 8080")
         program = listen(host, "127.0.0.1")
         host.says("doctor", 3, "listens on 127.0.0.1:8080", f"listen on {host.ip} or on 0.0.0.0")
         assert reasons(host) == {"web": "connection refused"}
@@ -104,7 +104,7 @@ class DownServicesTest(RackTest):
         host.offer_web()
         until(lambda: "listens on 127.0.0.1:8080" in str(logged(host, "web")))
         host.says("doctor", 3,
-                  "web:8080 is down: connection refused (the program listens on 127.0.0.1")
+                  "web:8080 is down: connection refused (the service listens on 127.0.0.1")
         host.get("/v1/services/web:8080", "PUT", '{"check": "", "status": "draining"}')
         host.says("doctor", 0, "services ok")
         host.get("/v1/services/web:8080", "DELETE")

@@ -76,8 +76,8 @@ class DurableTest(RackTest):
         sh(f"cat /dev/zero > {host.data}/filler 2>/dev/null || true")
         for route in CHANGES:
             status, header, text = routes.ask(host, *request_of(route))
-            assert (status, "in memory only" in header) == (200, True), (route, header, text)
-        host.says("tags set a=b", 0, "in memory only", "No space left")
+            assert (status, "only in memory" in header) == (200, True), (route, header, text)
+        host.says("tags set a=b", 0, "only in memory", "No space left")
         os.remove(f"{host.data}/filler")
         until(lambda: host.muster("tags rm a"), "0 role=kept")
 

@@ -14,7 +14,7 @@ from rack import with_tolerance
 TOO_MUCH = {
     "at most 1024": [json.dumps({f"k{n}": 1 for n in range(30_000)}), json.dumps([{}] * 90_000)],
     "at most 32 levels": ["[" * 400_000],
-    r"more than \d+ bytes": [" " * 6_400_000],
+    r"larger than \d+ bytes": [" " * 6_400_000],
 }
 
 

@@ -93,7 +93,7 @@ class HandlersTest(RackTest):
             host.succeeds("send next")
             until(lambda: got(host), ["job", "job", "job", "gap", "next"])
             assert lost(host)
-            host.says("doctor", 3, "was given up")
+            host.says("doctor", 3, "was skipped")
 
     def test_a_stop_or_restart_of_the_operator_is_no_try(self):
         host = add_host(self.rack, "echo $$ >$PID; exec sleep 999")
@@ -140,9 +140,9 @@ class HandlersTest(RackTest):
         host.succeeds("send job")
         until(lambda: "handler.failed" in host.log())
         host.says("services db --status down --expect 1", 0)
-        host.says("doctor", 3, "cannot look at their programs: the disk does not answer")
-        host.says("reload", 1, "the disk does not answer", "the old values stay")
-        host.says("restart", 1, "did not end within")
+        host.says("doctor", 3, "cannot inspect the handler programs: the disk is not responding")
+        host.says("reload", 1, "the disk is not responding", "the previous values remain")
+        host.says("restart", 1, "did not exit within")
         host.stop()
 
     def test_a_command_that_names_the_datastore_gets_it_and_the_others_get_a_note(self):

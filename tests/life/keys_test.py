@@ -40,7 +40,8 @@ class KeysTest(RackTest):
             host.agent.wait()
         until(lambda: len(first.members("left")), 2)
 
-        first.says("keys rotate", 0, "3 of 3", "miss this change: n3, n4", "'muster reload'")
+        first.says("keys rotate", 0, "3 of 3", "did not receive this change: n3, n4",
+                   "'muster reload'")
         answer = json.loads(subprocess.check_output(
             first.command("keys rotate -o json -q", TIMEOUT)))
         assert [each["name"] for each in answer["left"]] == ["n3", "n4"], answer

@@ -88,10 +88,10 @@ class Life:
         meet(self.others)
         self.quote(self.first, "members", 0, f"{len(self.others)} member", "1 not back yet")
         self.lose(self.others, [self.last])
-        self.first.says(f"why {self.last.name}", 0, "was a member before the restart")
+        self.first.says(f"why {self.last.name}", 0, "was a member before the cluster restarted")
         if len(self.all) == 2:
             self.may_be_cut_off = [self.first]
-            self.first.says("doctor", 3, "n2 does not answer")
+            self.first.says("doctor", 3, "n2 does not respond")
         self.quote(self.first, "members", 0, f"{len(self.all)} members:", "1 failed")
         self.last.power_on()
         self.all_is_well()
@@ -126,8 +126,9 @@ class Life:
         for here, there in sides:
             self.lose(here, there)
         self.quote(self.first, "status --check", *{
-            2: (3, "error", "nobody else can tell"), 3: (3, "error", "none of the 2 other members"),
-            5: (0, "3 of 5 members failed at once (3 are silent)")}[len(self.all)])
+            2: (3, "error", "there is no third member"),
+            3: (3, "error", "none of the 2 other members"),
+            5: (0, "3 of 5 members failed at once (3 are unresponsive)")}[len(self.all)])
         for host in self.all:
             host.drop()
         self.all_is_well()

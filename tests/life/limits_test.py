@@ -65,7 +65,7 @@ def rows_of_the_config_file():
             (tags, CONFIG, "32 tags"), (long_tag, CONFIG, "512 bytes"),
             (many(SERVICE, 1) + tags, CONFIG, "most 32"),
             (many(SERVICE, 1) + long_tag, CONFIG, "512")],
-        "`[[service]]` tables | 64": [(many(SERVICE, 65), CONFIG, "have 64")],
+        "`[[service]]` tables | 64": [(many(SERVICE, 65), CONFIG, "is 64 per host")],
         "`check` of a service | 1,000 bytes": [
             (many(SERVICE, 1) + f'check = "http:/{"x" * 1000}"', CONFIG, "is 1000")],
         "`[[handler]]` tables | 10,000": [(many(HANDLER, 10001), CONFIG, "is 10000")],
@@ -105,7 +105,7 @@ def rows_of_other_files():
         "Template for `muster feed` | 64 MiB": [
             (SPARSE, TEMPLATE, "64 MiB"), ("", TEMPLATE.replace("./input", "/dev/zero"), "64 MiB")],
         "Placeholders in a template | 100,000": [
-            ("{{each}}{{end}}" * MIB, TEMPLATE, "100000 words")],
+            ("{{each}}{{end}}" * MIB, TEMPLATE, "100000 {{...}} expressions")],
         "Fields in a template, multiplied by the number of service instances | 20,000,000": [
             ("{{each}}" + "{{tag.a}}" * 99998 + "{{end}}", TEMPLATE, "is 20000000")],
         "Output of a template, or the file that `muster feed` replaces | 256 MiB": [
@@ -202,4 +202,4 @@ class LimitsTest(RackTest):
              *own.command("feed hosts --service '*' --allow-dots --to - --once")],
             capture_output=True, text=True, timeout=DEADLINE, check=True)
         assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
-        assert "left out: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr
+        assert "like IP addresses: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr

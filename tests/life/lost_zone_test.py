@@ -8,7 +8,8 @@ from rack import until
 from rack import with_tolerance
 from tests.harness.switches import Drop
 
-LOST = r"zone ams: all 2 members failed(?: at \d\d:\d\d:\d\d UTC)?; its link or its power may be"
+LOST = (r"zone ams: all 2 members failed(?: at \d\d:\d\d:\d\d UTC)?; "
+        "its network link or its power may be")
 
 
 def count(text):

@@ -57,7 +57,7 @@ class NatTest(RackTest):
                 "meta l4proto { tcp, udp } th dport 7946 drop; }; }'")
         change_source_port(host)
         until(lambda: first.members("failed"), [f"n3 {host.ip}"])
-        host.says("status --check", 3, "but they do not reach it at", "let UDP and TCP through")
+        host.says("status --check", 3, "but they cannot reach it at", "allow UDP and TCP traffic")
         host.says("tags set load=1", 0)
         stays(lambda: first.log().count("event=member.returned member=n3"), 0)
         host.sh("nft delete table ip in")
@@ -88,7 +88,7 @@ class NatTest(RackTest):
                 "tcp dport 7946 redirect to 15001; }; }'")
         host.kill()
         for command in ("why n3", "history"):
-            first.says(command, 0, "else listens", "a proxy that does not reach its agent")
+            first.says(command, 0, "else is listening", "a proxy that cannot reach its agent")
 
 
 class OlderMemberTest(ReleasedTest):

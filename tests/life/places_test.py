@@ -83,7 +83,7 @@ class PlacesTest(RackTest):
         _, host = self.rack.start(2)
         add_interface(host, "nomad", "172.26.64.1/20")
         host.sh(f"ip address del {host.ip}/24 dev eth0")
-        host.says("status --check", 3, "advertises 10.22.0.2, but no longer has it")
+        host.says("status --check", 3, "advertises 10.22.0.2, but no longer has that address")
         host.sh(f"ip address add {host.ip}/24 dev eth0")
         meet(self.rack.hosts)
         host.says("status --check", 0)
@@ -95,7 +95,7 @@ class PlacesTest(RackTest):
         fixed = self.rack.start(1, "--advertise=10.22.0.3")[-1]
         fixed.move("10.22.0.33")
         for line, code in (("status --check", 3), ("doctor", 3), ("members", 0)):
-            fixed.says(line, code, "advertises 10.22.0.3, but no longer has it",
+            fixed.says(line, code, "advertises 10.22.0.3, but no longer has that address",
                        "change --advertise")
         assert "event=address.gone" in fixed.log()
 
@@ -124,7 +124,7 @@ class PlacesTest(RackTest):
         until(lambda: "event=address.gone" in host.log())
         said = host.says("reload", 0)
         assert said.count("warning") == said.count("warning: this host advertises"), said
-        host.says("restart", 1, "does not exist yet", "the old agent runs on")
+        host.says("restart", 1, "does not exist yet", "the old agent is still running")
         add_interface(host, "wg0", "10.45.0.1/24")
         sh(f"""echo 'http = "10.46.0.1:7980"' >> {config}""")
         host.says("restart", 1, "no interface of this host has the address")
@@ -135,7 +135,8 @@ class PlacesTest(RackTest):
     def test_the_hints_for_broken_links_lead_to_them(self):
         n1, n2, n3, n4 = self.rack.start(4)
         n4.drop(f"ip saddr {n1.ip}", f"ip saddr {n2.ip}")
-        n4.says("status --check", 3, "partly reachable", "try: 'muster reachability' on this host")
+        n4.says("status --check", 3, "partly reachable",
+                "try: run 'muster reachability' on this host")
         n3.says("why n4", 0, "partly reachable", "run 'muster reachability' on n4")
         until(lambda: n4.muster("reachability -o name"), "3 n1 n2")
         n3.says("reachability", 0)

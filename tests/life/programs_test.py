@@ -115,7 +115,8 @@ class ProgramsTest(RackTest):
         hidden = ["unshare", "--mount", "sh", "-c",
                   'mount -t proc -o subset=pid proc /proc && exec "$0" "$@"']
         assert run(host, "", "true", before=hidden).wait(DEADLINE) == 1
-        assert "another program listens on port 8080" in host.log(), "also without /proc/net"
+        assert "another process is already listening on port 8080" in host.log(), (
+            "also without /proc/net")
 
     def test_process_one_collects_orphans_and_passes_on_signals(self):
         host = self.rack.add()
@@ -213,10 +214,10 @@ class ProgramsTest(RackTest):
         host, = self.rack.start(1, f"--config={config}")
         host.says("tags rm role", 3, "comes from a flag or the config file")
         write(config, "max-members = 9\n")
-        host.says("reload", 0, "needs 'muster restart'")
+        host.says("reload", 0, "requires 'muster restart'")
         host.says("tags rm role", 0, "zone=a")
         write(config, "[tags\n")
-        host.says("reload", 1, "not valid TOML", "the old values stay")
+        host.says("reload", 1, "not valid TOML", "the previous values remain")
         write(config, "[tags]\n")
         host.says("reload", 0)
         assert host.get("/v1/members/n1")["tags"] == {}
@@ -289,7 +290,7 @@ class ProgramsTest(RackTest):
         os.chown(home, 65534, 65534)
         as_user = [*AS_NOBODY, "env", f"XDG_STATE_HOME={home}"]
         waiting = first.spawn(*as_user, self.rack.program, "wait", "--for=count>=2", TIMEOUT)
-        until(lambda: "for the agent: no agent runs on this host" in first.log())
+        until(lambda: "for the agent: no agent is running on this host" in first.log())
         first.start(*as_user)
         first.says("restart", 0)
         first.kill()
@@ -309,14 +310,14 @@ class ProgramsTest(RackTest):
         for number in "123":
             sender.says(f"send a {number}", 0)
         host.agent.wait(DEADLINE)
-        until(lambda: host.log().count("the agent is gone"), 2)
+        until(lambda: host.log().count("lost the connection to the agent"), 2)
         sender.says("send a 4", 0)
         host.start()
         until(lambda: [json.loads(line)["payload"] for line in read(got).splitlines()],
               list("1234"))
         host.says("leave", 0)
         assert (reader.wait(DEADLINE), everything.wait(DEADLINE)) == (5, 5)
-        assert host.log().count("the agent is gone") == 2
+        assert host.log().count("lost the connection to the agent") == 2
 
     @timing.test(limit=0.25)  # a completion waits only 500 ms for the agent
     def test_bash_completes_a_tag_and_runs_nothing_of_it(self):

@@ -54,8 +54,8 @@ class ReadinessTest(RackTest):
     def test_a_new_host_is_ready_when_it_has_the_values(self):
         first, second = self.start_fetching()
         assert reasons(first) == []
-        second.says("status --check", 3, "still fetching")
-        second.says("wait --for agree --timeout 1s", 4, "still fetching")
+        second.says("status --check", 3, "still synchronizing")
+        second.says("wait --for agree --timeout 1s", 4, "still synchronizing")
         second.drop()
         until(lambda: reasons(second), [])
         assert len(second.get("/v1/retained")["events"]) == 1
@@ -147,12 +147,12 @@ class ReadinessTest(RackTest):
     def test_each_command_names_the_partition_first(self):
         *_, host = self.rack.start(3)
         host.drop("iif eth0")
-        cause = "none of the 2 other members answers"
+        cause = "none of the 2 other members responds"
         for line, code in ("status", 0), ("status --check", 3), ("why n3", 0), ("why n1", 0):
             said = host.says(line, code, cause)
             assert "is alive" not in said, said
         said = host.says("doctor", 3, " 1 problem")
-        assert f"FINDING cluster wrong cut off: {cause}" in said, said
+        assert f"FINDING cluster wrong isolated: {cause}" in said, said
 
     @with_tolerance()
     def test_an_address_that_the_host_lacks_names_both_causes(self):

@@ -93,11 +93,11 @@ class RedisClusterTest(RackTest):
     def test_redis_cluster_with_dead_and_frozen_nodes_in_the_url(self):
         owner, dead, frozen, live = self.start_cluster(4)
         old = self.start_agent(dead.address)
-        old.says("presence list", 0, "1 row")
+        old.says("presence list", 0, "1 record")
         dead.process.kill()
         frozen.process.send_signal(signal.SIGSTOP)
         owner.ask("CLIENT KILL USER muster")
-        old.says("presence list", 0, "1 row")  # it remembers the owner
+        old.says("presence list", 0, "1 record")  # it remembers the owner
         unreachable = self.rack.add()
         unreachable.drop("iif eth0")
         new = self.start_agent(dead.address, unreachable.ip, frozen.address, live.address)
@@ -127,18 +127,18 @@ class RedisClusterTest(RackTest):
         owner, lost = self.start_cluster(2)
         lost.do("CLUSTER RESET")
         self.start_agent(lost.address).says("presence list", 1, "CLUSTERDOWN")
-        self.start_agent(lost.address, owner.address).says("presence list", 0, "1 row")
+        self.start_agent(lost.address, owner.address).says("presence list", 0, "1 record")
 
     def test_redis_cluster_in_each_state_of_a_slot_migration(self):
         source, target = self.start_cluster(2)
         host = self.start_agent(source.address)
-        host.says("presence list", 0, "1 row")
+        host.says("presence list", 0, "1 record")
         self.begin_migration(source, target)
-        host.says("presence list", 0, "1 row")
+        host.says("presence list", 0, "1 record")
         self.migrate(source, target, INDEX)
         host.says("presence list", 1, "TRYAGAIN", "--cluster fix")
         self.migrate(source, target, *source.rows())
-        host.says("presence list", 0, "1 row")
+        host.says("presence list", 0, "1 record")
         host.succeeds("tags set role=migrated")
         until(lambda: "migrated" in host.muster("presence list -o json"))
         target.do("ACL SETUSER muster -asking")
@@ -146,14 +146,14 @@ class RedisClusterTest(RackTest):
         newcomer = self.start_agent(source.address)
         self.end_migration(source, target)
         meet([host, newcomer])
-        host.says("presence list", 0, "2 rows")
+        host.says("presence list", 0, "2 records")
         assert (len(source.rows()), len(target.rows())) == (0, 2)
 
     @timing.test(limit=0.5)
     def test_redis_cluster_reshards_without_an_error(self):
         source, target = self.start_cluster(2)
         host = self.start_agent(source.address)
-        host.says("presence list", 0, "1 row")
+        host.says("presence list", 0, "1 record")
         for _ in range(2):
             rows = source.rows()
             self.begin_migration(source, target)
@@ -183,12 +183,12 @@ class RedisClusterTest(RackTest):
 
         for endpoint in ("ip", "::1"), ("unknown-endpoint", ""):
             reconnect(*endpoint)
-            host.says("presence list", 0, "1 row")
+            host.says("presence list", 0, "1 record")
         reconnect("hostname", "?")
         host.says("presence list", 1, "?:7000", "announces an address or a host name")
         owner.do("CONFIG SET cluster-announce-hostname localhost")
         reconnect("hostname", "localhost")
-        host.says("presence list", 0, "1 row")
+        host.says("presence list", 0, "1 record")
 
     def certificate(self, name, *flags):
         """Returns a file with the certificate and its key."""
@@ -215,9 +215,10 @@ class RedisClusterTest(RackTest):
                 self.start_agent("127.0.0.2:1", f"localhost:{seed.port}", host=host,
                                  scheme="rediss", query=f"?sslrootcert={authority}")
                 if certificate == right:
-                    host.says("presence list", 0, "1 row")
+                    host.says("presence list", 0, "1 record")
                 else:
-                    host.says("presence list", 1, f"redirects to {node.address}", "is not for")
+                    host.says("presence list", 1, f"redirects to {node.address}",
+                              "is not valid for")
                 assert ("cmdstat_auth" in node.ask("INFO commandstats")) == (certificate == right)
                 host.kill()
 

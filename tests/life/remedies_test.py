@@ -37,9 +37,9 @@ class RemediesTest(RackTest):
     def test_exit_spares_a_pair(self):
         first, second = self.rack.start(2, "--on-isolation=exit")
         second.power_off()
-        first.says("status --check", 3, "n2 does not answer")
+        first.says("status --check", 3, "n2 does not respond")
         stays(first.agent.poll, None)
-        assert "nobody else can tell" in first.log()
+        assert "there is no third member" in first.log()
         assert ready(first) == []
 
     @with_tolerance()
@@ -48,7 +48,7 @@ class RemediesTest(RackTest):
         save(self.rack.hosts)
         host.drop("iif eth0")
         assert host.agent.wait(DEADLINE) == 5
-        host.says("members", 5, "the last agent ended at", "is isolated")
+        host.says("members", 5, "the last agent process exited at", "is isolated")
         host.start()
         stays(lambda: ready(host), ["isolated"])
         host.drop()
@@ -60,7 +60,8 @@ class RemediesTest(RackTest):
         for host in others:
             host.power_off()
         until(lambda: first.members("failed"), places(others))
-        remedy = first.says("status --check", 3, "for good").rsplit("for good: muster ", 1)[1]
+        said = first.says("status --check", 3, "permanently gone")
+        remedy = said.rsplit("permanently gone, run: muster ", 1)[1]
         first.says(remedy, 0, "n2: marked as left", "n3: marked as left")
         first.says("status --check", 0, "the only live member")
         first.says("force-leave 'n*' --prune", 0, "n2: removed", "n3: removed")
@@ -70,13 +71,14 @@ class RemediesTest(RackTest):
     def test_force_leave_spares_the_live_namesake(self):
         first, second = self.rack.start(2)
         second.kill()
-        first.says("members --count", 0, "only 1 of them is up")
-        first.says("send hello --wait all", 0, "1 failed member gets it when it returns: n2")
+        first.says("members --count", 0, "members that are not up (1 up)")
+        first.says("send hello --wait all", 0,
+                   "1 failed member will receive it after recovering: n2")
         second.reinstall()
         until(lambda: first.members("left"), places([second]))
-        first.says("force-leave n2 --evict", 1, "has left already")
+        first.says("force-leave n2 --evict", 1, "has already left")
         first.says("force-leave n2 --prune", 0, "n2: removed (id ",
-                   "the live member of this name stays")
+                   "the live member with this name is not affected")
         meet(self.rack.hosts)
 
     @with_tolerance()
@@ -85,10 +87,10 @@ class RemediesTest(RackTest):
         save(self.rack.hosts)
         for host in self.rack.hosts:
             host.kill()
-        second.says("members", 5, "the last agent was killed")
+        second.says("members", 5, "the last agent process was killed")
         second.start()
         stays(lambda: ready(second), [], seconds=2)
-        second.says("status --check", 0, "1 member is not back yet")
+        second.says("status --check", 0, "1 member has not reconnected yet")
         second.says("force-leave n1", 0, "n1: marked as left")
         second.kill()
         second.reinstall()
@@ -96,14 +98,14 @@ class RemediesTest(RackTest):
         second.says("status --check", 3, "has not joined", "start the agent on that host")
         second.kill()
         first.reinstall()
-        first.says("doctor", 0, "the first host: --join names only this agent")
+        first.says("doctor", 0, "the first host: --join lists only this agent")
 
     def test_systemd_does_not_start_a_refused_host_again(self):
         self.rack.start(1)
         twin = self.rack.add()
         twin.name = "n1"
         assert twin.launch(f"NOTIFY_SOCKET={self.rack.folder}/none").wait(DEADLINE) == 6
-        twin.says("status", 5, "the cluster refused this agent", "choose another --name")
+        twin.says("status", 5, "the cluster rejected this agent", "choose another --name")
 
     def test_restart_says_if_the_agent_is_not_back_or_has_ended(self):
         [first], host = self.rack.start(1), self.rack.add()
@@ -112,12 +114,12 @@ class RemediesTest(RackTest):
         host.launch(only=[f"--config={config}", f"--data-dir={host.data}", *host.flags])
         meet(self.rack.hosts)
         host.drop("iif eth0")
-        assert re.match("0 .*is not back in its cluster after 10s", host.muster("restart"))
+        assert re.match("0 .*has not rejoined its cluster after 10s", host.muster("restart"))
         host.drop()
         meet(self.rack.hosts)
         sh(f"echo 'name = \"{first.name}\"' > {config}")
         said = host.muster("restart")
-        assert re.match("1 .*has ended after its restart.*choose another --name", said), said
+        assert re.match("1 .*exited after the restart.*choose another --name", said), said
 
     def test_a_restart_into_another_cluster_leaves_the_old_one(self):
         [first] = self.rack.start(1)
@@ -152,7 +154,7 @@ class RemediesTest(RackTest):
         assert "connection refused" in host.muster(f"join {first.ip}:1")
         host.says("doctor", 0)
         assert "belongs to cluster" in host.muster(f"join {first.ip}")
-        host.says("doctor", 3, "its last join was refused", "set the same 'cluster' on both hosts")
+        host.says("doctor", 3, "its last join was rejected", "set the same 'cluster' on both hosts")
         friend = start_with_file(self.rack, 'cluster = "shop"', joins=False)
         friend.says(f"join {host.ip}", 0)
         meet([host, friend])
@@ -161,9 +163,9 @@ class RemediesTest(RackTest):
         friend.stop()
         host.says("doctor", 0, "the only live member")
         assert "belongs to cluster" in host.muster(f"join {first.ip}")
-        host.says("doctor", 3, "its last join was refused")
+        host.says("doctor", 3, "its last join was rejected")
         host.says("restart", 0)
-        assert "last join was refused" not in host.muster("doctor")
+        assert "last join was rejected" not in host.muster("doctor")
 
     def test_doctor_names_a_handler_until_it_is_mended(self):
         program, switch = f"{self.rack.folder}/handler", f"{self.rack.folder}/works"
@@ -190,7 +192,7 @@ class RemediesTest(RackTest):
     def test_history_shows_planned_absences(self):
         first, second = self.rack.start(2)
         second.says("away --for 5m", 0, "away until")
-        first.says("why n2", 0, "is away on purpose")
+        first.says("why n2", 0, "is away for planned downtime")
         first.says("history", 0, "so far - n2 was away")
         second.says("away --for 0s", 0)
         second.stop()
@@ -217,7 +219,8 @@ class RemediesTest(RackTest):
                  f"--data-dir={data}"], user=user, text=True, capture_output=True)
         assert check().returncode == 0, check()
         stranger = check(user=4242)
-        assert stranger.returncode == 0 and "run this with sudo" in stranger.stderr, stranger
+        assert stranger.returncode == 0, stranger
+        assert "run this command with sudo" in stranger.stderr, stranger
         flags = ["--http=127.0.0.1:7980", f"--http-tokens={tokens}"]
         sh(check(*flags).stderr.split("run: sudo ")[1])
         assert check(*flags).returncode == 0, check(*flags)

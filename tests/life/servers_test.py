@@ -51,7 +51,7 @@ class ServersTest(RackTest):
         balancer = Balancer(self.rack, 3)
         balancer.host.drop(*MUSTER_PORT)
         stays(balancer.fed, [1, 2, 3])
-        until(lambda: "2 of their servers accept connections and stay" in balancer.host.log())
+        until(lambda: "still accept connections (2)" in balancer.host.log())
         balancer.gets(1, 2, 3)
         self.rack.hosts[2].server.kill()
         balancer.gets(1, 2)
@@ -74,7 +74,7 @@ class ServersTest(RackTest):
             host.ask("PUT", "/v1/services/web:8080", {"tags": {"role": role}})
         reader.says("services web --tag role=.* --count", 0, "2")
         primary.kill()
-        until(lambda: "1 of their servers accepts connections" in reader.log())
+        until(lambda: "still accept connections (1)" in reader.log())
         balancer.gets(2, 3)
         return balancer, replica
 
@@ -106,7 +106,7 @@ class ServersTest(RackTest):
         balancer = Balancer(self.rack, 2)
         balancer.host.succeeds("tags set zone=a")
         self.rack.hosts[1].kill()
-        until(lambda: "1 of their servers accepts connections" in balancer.host.log())
+        until(lambda: "still accept connections (1)" in balancer.host.log())
         stays(balancer.fed, [1, 2], seconds=2)
         balancer.host.succeeds("tags rm zone")
         balancer.gets(1)

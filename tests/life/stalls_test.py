@@ -31,7 +31,7 @@ from rack import until
 from tests.harness import timing
 from tests.harness.slow_syncs import SlowSyncs
 
-WARNING = "this change is in memory only"
+WARNING = "this change is held only in memory"
 KINDS = ("single", "batch", "wait", "value")  # of sends
 
 KILL_TESTS = 6

@@ -133,7 +133,7 @@ class UpkeepTest(RackTest):
         self.host.says("maintenance db:80", 3, "no service db:80")
         self.host.says("maintenance db", 3, "no service db")
         self.host.says("maintenance", 2, "web:8080", "--all")
-        self.host.says("maintenance web --all", 2, "leave out")
+        self.host.says("maintenance web --all", 2, "omit")
         self.host.says(f"maintenance web:80 --reason {'x' * 81}", 2, "the limit is 80")
         self.host.succeeds("deregister api:80")
         self.assertEqual(self.host.ask("PUT", "/v1/services/api:80", {})["status"], "up")

@@ -44,7 +44,8 @@ for (const [name, [count, ...versions]] of Object.entries(VERSIONS)) {
       await notes.create({ id, text: '\u20ac\0\uffff'.repeat(id % 1_000 === 7 ? 10_000 : 1) });
     }
     await arrive(count);
-    assert.doesNotMatch(warn.mock.calls.map((call) => call.arguments).join(), /broke/);
+    const warnings = warn.mock.calls.map((call) => call.arguments).join();
+    assert.doesNotMatch(warnings, /lost the connection/);
   });
 }
 

@@ -40,7 +40,7 @@ for (const [name, limits] of [['away', { awayBytes: 10 }], ['slow', { awayBytes:
     for (const payload of ['first', 'second', 'third', 'fourth']) outbox.push([payload]);
     await take(3);
     assert.deepEqual(sent, ['first', '', 'fourth']);
-    assert.deepEqual(errors, ['2 events waited for the agent, and are lost']);
+    assert.deepEqual(errors, ['2 events were lost while waiting for the agent']);
   });
 }
 
@@ -83,7 +83,7 @@ test('a silent agent holds a caller, and the end, only for a while', async () =>
   outbox.push([...'abc']);
   await outbox.pace();
   await outbox.close();
-  assert.deepEqual(errors, ['the application ends before 3 events were sent']);
+  assert.deepEqual(errors, ['the application is exiting with 3 unsent events']);
 });
 
 test('the end waits until the agent has all', async () => {

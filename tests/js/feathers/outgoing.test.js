@@ -252,5 +252,5 @@ test('a wrong option is refused with its value and a remedy', () => {
   const refuses = (options, text) => assert.throws(() => feathers().configure(sync(options)), text);
   refuses({ context: 'data' }, /'context' is "data"; use a list/);
   refuses({ params: [1] }, /'params' is \[1\]; use a list/);
-  refuses({ context: ['params'] }, /has 'params'.*in the option 'params'/);
+  refuses({ context: ['params'] }, /lists 'params'.*in the option 'params'/);
 });
