@@ -17,7 +17,9 @@ class Route:
 
     @property
     def needs(self) -> str:
-        return "Needs no right." if self.right == "none" else f"Needs the right `{self.right}`."
+        if self.right == "none":
+            return "No permission is required."
+        return f"Requires the `{self.right}` permission."
 
 
 @dataclasses.dataclass(frozen=True)

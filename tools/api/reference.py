@@ -146,7 +146,7 @@ class Reference:
             raise Mistake(f"only one of routes.cc and meanings.toml has the route {odd[0]}: "
                           "add it there, or remove it")
         yield self.table["introduction"].strip()
-        yield _table(["route", "what it does"],
+        yield _table(["route", "description"],
                      [[_link(name, f"`{name}`"), self.routes[name].summary] for name in entries])
         for title, group in groups.items():
             yield f"## {title}"
