@@ -39,13 +39,13 @@ TEST(TokenFile, LinesAreARightAndAToken) {
 TEST(TokenFile, ErrorsNameTheLineNeverTheToken) {
   const std::string good = "read good-good-good-good\n";
   for (const auto& [text, part] : std::vector<std::pair<std::string, std::string>>{
-           {"hunter2-hunter2-hunter2 read", "line 2 does not begin with a right"},
-           {"hunter2-hunter2-hunter2", "line 2 does not begin with a right"},
-           {"write hunter2-hunter2-hunter2", "line 2 does not begin with a right"},
-           {"read", "line 2 does not have exactly one token"},
-           {"read hunter2-hunter2-hunter2 x", "line 2 does not have exactly one token"},
+           {"hunter2-hunter2-hunter2 read", "line 2 does not begin with a permission"},
+           {"hunter2-hunter2-hunter2", "line 2 does not begin with a permission"},
+           {"write hunter2-hunter2-hunter2", "line 2 does not begin with a permission"},
+           {"read", "line 2 does not contain exactly one token"},
+           {"read hunter2-hunter2-hunter2 x", "line 2 does not contain exactly one token"},
            {"\nread hunter2", "line 3 has a token with fewer than 16"},
-           {"read hunter2-hunter2-hunt\xc3\xa9r", "line 2 has a token that HTTP cannot carry"},
+           {"read hunter2-hunter2-hunt\xc3\xa9r", "line 2 has a token with invalid characters"},
            {"use good-good-good-good", "line 2 has the same token as line 1"}}) {
     const absl::Status status = Tokens::Parse(good + text).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << text;
@@ -98,14 +98,14 @@ TEST(ValidityTest, AFaultIsNamedWhileThereIsTimeToReplaceTheCertificate) {
   constexpr int64_t kDay = 86'400;
   const Validity year{0, 365 * kDay};
   EXPECT_EQ(year.Fault(350 * kDay), "");
-  EXPECT_EQ(year.Fault(352 * kDay), "expires in 13d, and then clients refuse it");
-  EXPECT_EQ(year.Fault(365 * kDay), "has expired, so clients refuse it");
+  EXPECT_EQ(year.Fault(352 * kDay), "expires in 13d, after which clients will reject it");
+  EXPECT_EQ(year.Fault(365 * kDay), "has expired, so clients reject it");
   const Validity week{0, 6 * kDay};
   EXPECT_EQ(week.Fault(3 * kDay), "") << "it is replaced more often";
-  EXPECT_EQ(week.Fault(5 * kDay), "expires in 1d, and then clients refuse it");
+  EXPECT_EQ(week.Fault(5 * kDay), "expires in 1d, after which clients will reject it");
   EXPECT_EQ(Validity().Fault(kDay), "") << "there is none";
   const Validity next_year{365 * kDay, 730 * kDay};
-  EXPECT_EQ(next_year.Fault(kDay), "is not valid yet, so clients refuse it");
+  EXPECT_EQ(next_year.Fault(kDay), "is not valid yet, so clients reject it");
 }
 
 TEST_F(CertificateTest, WrongFilesAreRefused) {
@@ -115,7 +115,7 @@ TEST_F(CertificateTest, WrongFilesAreRefused) {
        {std::string(), std::string("junk"), key, certificate.substr(0, certificate.size() / 2)}) {
     EXPECT_NE(Refusal(text, key).find("no certificate"), std::string::npos) << text;
   }
-  EXPECT_NE(Refusal(certificate, Read("other.key")).find("does not belong"), std::string::npos);
+  EXPECT_NE(Refusal(certificate, Read("other.key")).find("does not match"), std::string::npos);
   for (const std::string& text : {std::string(), certificate, key.substr(0, key.size() / 2)}) {
     EXPECT_NE(Refusal(certificate, text).find("cannot be used"), std::string::npos) << text;
   }

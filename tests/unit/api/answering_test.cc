@@ -72,8 +72,8 @@ TEST_F(AnsweringTest, ABadReplyLeavesTheQueryOpen) {
         {{"error", std::string(error_bytes, 'e')}, {"payload", std::string(payload_bytes, 'p')}});
   };
   const std::pair<std::string, std::string> cases[] = {
-      {R"({"exit_code": 256})", "exit_code 256 is not from 0 to 255"},
-      {R"({"exit_code": -1})", "exit_code -1 is not from 0 to 255"},
+      {R"({"exit_code": 256})", "exit_code 256 is not between 0 and 255"},
+      {R"({"exit_code": -1})", "exit_code -1 is not between 0 and 255"},
       {reply(257, 0), "the field 'error' has 257 bytes; at most 256 are allowed"},
       {reply(0, kQueryBytesMax + 1), "the payload has 65537 bytes; at most 65536 are allowed"},
   };
@@ -92,7 +92,7 @@ TEST_F(AnsweringTest, TheStreamNeedsAName) {
 TEST_F(AnsweringTest, QueriesFailIfTheProgramDoesNotRead) {
   for (uint64_t id = 1; id <= 64; ++id) Arrive(id, std::string(kQueryBytesMax, 'x'));
   ASSERT_EQ(backend.asking.answers.size(), 1u);
-  EXPECT_EQ(backend.asking.answers[64].detail, "its program does not read its queries");
+  EXPECT_EQ(backend.asking.answers[64].detail, "its application is not reading queries");
   EXPECT_EQ(ReadEvents(stream_).size(), 64u);
   Arrive(65, std::string(kQueryBytesMax, 'x'));
   EXPECT_EQ(ReadEvents(stream_).at(0)["id"], "3-65");

@@ -53,7 +53,7 @@ TEST_F(Commands, AJoinThatTakesTooLongNamesThePeersThatDidNotAnswer) {
   EXPECT_EQ(call->body()["joined"], 1);
   EXPECT_EQ(call->body()["results"][1]["ok"], false);
   EXPECT_EQ(call->body()["results"][1]["address"], "b");
-  EXPECT_EQ(call->body()["results"][1]["problem"]["message"], "b: no answer within 9.000s");
+  EXPECT_EQ(call->body()["results"][1]["problem"]["message"], "b: no response within 9.000s");
   backend.join_result("b", Address::V4(0x0a000008, 7946), {});
   backend.join_done();
   EXPECT_EQ(call->answers, 1);
@@ -270,7 +270,7 @@ TEST_F(Restart, AProgramThatDoesNotStartIsAConflict) {
   EXPECT_EQ(call->status(), 409);
   EXPECT_EQ(call->message(), "exit code 1: no such library");
   const auto hint = call->body()["error"]["hint"].get<std::string>();
-  EXPECT_TRUE(hint.starts_with("the old program keeps running (muster 0.1.0); install")) << hint;
+  EXPECT_TRUE(hint.starts_with("the old binary keeps running (muster 0.1.0); install")) << hint;
   EXPECT_FALSE(call->answer->is_last);
 }
 

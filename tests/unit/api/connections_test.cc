@@ -93,7 +93,8 @@ TEST_F(ConnectionsTest, RequestsBeyondTheLimitsWaitForTheirTurn) {
   Connection* const other = Ask(Add(Source(2)));
   Connection* const last = Ask(Add(Source(2)));
   EXPECT_EQ(last->stage, Stage::kQueued);
-  EXPECT_TRUE(IsRefused(Ask(Add(Source(3))), "3 requests are")) << "the queue is full";
+  EXPECT_TRUE(IsRefused(Ask(Add(Source(3))), "the agent has reached the limit of 3 concurrent"))
+      << "the queue is full";
   EXPECT_EQ(Ask(Add(Source(1)), "/metrics")->stage, Stage::kShort);
   int turns = 0;
   last->on_turn = [&turns] { ++turns; };
@@ -102,7 +103,7 @@ TEST_F(ConnectionsTest, RequestsBeyondTheLimitsWaitForTheirTurn) {
   EXPECT_EQ(last->stage, Stage::kShort);
   EXPECT_EQ(turns, 1);
   connections_.DropLate(now_ + limits_.queue_for);
-  EXPECT_TRUE(IsRefused(third, "2 requests from this address"));
+  EXPECT_TRUE(IsRefused(third, "this address has reached the limit of 2 concurrent"));
 }
 
 TEST_F(ConnectionsTest, ACommandPassesProgramsThatDoNotReadTheirAnswers) {
@@ -123,7 +124,8 @@ TEST_F(ConnectionsTest, ACommandPassesProgramsThatDoNotReadTheirAnswers) {
 TEST_F(ConnectionsTest, TheLastLongPlacesAreForTheOperator) {
   for (int i = 0; i < 10; ++i) EXPECT_EQ(Follow(Caller::kLoopback)->stage, Stage::kLong);
   for (const Caller caller : {Caller::kLoopback, Caller::kRemote, Caller::kReader}) {
-    EXPECT_TRUE(IsRefused(Follow(caller), "the limit is 10 for this client, and 12 for"));
+    EXPECT_TRUE(
+        IsRefused(Follow(caller), "the limit is 10; the agent's user and root may open up to 12"));
   }
   EXPECT_EQ(Follow(Caller::kOtherUser)->stage, Stage::kLong);
   EXPECT_TRUE(IsRefused(Follow(Caller::kOtherUser), "the limit is 11"));

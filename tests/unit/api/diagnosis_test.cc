@@ -59,7 +59,7 @@ TEST_F(DiagnosisTest, NothingIsWrong) {
   EXPECT_TRUE(answer.ok);
   EXPECT_EQ(answer.checks.size(), 11u);
   for (const CheckAnswer& check : answer.checks) EXPECT_EQ(check.result, "ok") << check.finding;
-  EXPECT_EQ(Of("udp").finding, "2 members answered, and 2 of them reached this agent");
+  EXPECT_EQ(Of("udp").finding, "2 members responded, and 2 of them reached this agent");
 }
 
 TEST_F(DiagnosisTest, ALoneMemberHasNobodyToTestWith) {
@@ -92,7 +92,7 @@ TEST_F(DiagnosisTest, Cluster) {
   backend_.status_view.own.is_isolated = true;
   backend_.doubt_now = {"nobody answers", "check the network",
                         backend_.now() - Duration::Seconds(4)};
-  ExpectWrong("cluster", "nobody answers; silent for 4s", "network");
+  ExpectWrong("cluster", "nobody answers; no contact for 4s", "network");
   backend_.status_view.own.is_isolated = false;
   backend_.status_view.join = core::JoinState::kJoining;
   backend_.status_view.last_join_error = {errors::kPeerSilent, "10.0.0.9:7946 does not answer",
@@ -120,24 +120,30 @@ TEST_F(DiagnosisTest, ProbationIsReportedBesideBlockedUdp) {
 
 TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
   checkup_.peers[0].gets_udp = false;
-  ExpectWrong("udp", "no answer from n2", "let UDP port 7946 through, in both directions");
+  ExpectWrong("udp", "no response from n2", "open UDP port 7946 in both directions");
   EXPECT_EQ(Of("tcp").result, "ok");
   checkup_.peers[1].reaches_tcp = false;
-  ExpectWrong("tcp", "this agent is not reached by n3", "let TCP port 7946 through");
+  ExpectWrong("tcp", "n3 cannot reach this agent", "open TCP port 7946");
 }
 
 TEST_F(DiagnosisTest, APeerThatAnswersOnlyProbesIsNamed) {
   for (Inquiries::Peer& peer : checkup_.peers) peer = {peer.id, true, true};
   for (const char* name : {"udp", "tcp", "address"}) EXPECT_EQ(Of(name).result, "skipped") << name;
-  EXPECT_NE(Of("udp").finding.find("by n2, n3: too busy, too old, or a NAT"), std::string::npos);
+  EXPECT_NE(
+      Of("udp").finding.find("n2, n3 responded to probes, but not to the connectivity test; the "
+                             "cause may be overload, an old version or NAT; before 0.11.0,"),
+      std::string::npos);
   EXPECT_TRUE(Diagnose(backend_, checkup_, certificate_).ok) << "they run an older version";
   backend_.members[1].agent = "0.9.0";
   ExpectWrong("udp", "the source of packets between n1 and n2, n3", "upgrade n2, n3");
-  backend_.members[1].agent = "0.10.1";
+  backend_.members[1].agent = "0.11.0";
   backend_.members[2].agent = "0.10.0";
-  ExpectWrong("udp", "between n1 and n3,", "upgrade n3");
-  backend_.members[2].agent = "0.10.1";
-  ExpectWrong("udp", "by n2, n3: too busy, or a proxy", "run this again");
+  ExpectWrong("udp", "between n1 and n3", "upgrade n3");
+  backend_.members[2].agent = "0.11.0";
+  ExpectWrong("udp",
+              "n2, n3 responded to probes, but not to the connectivity test; the cause may be "
+              "overload, or a proxy",
+              "run 'muster doctor' again");
 }
 
 TEST_F(DiagnosisTest, MixedIpVersionsAreNotBlamedOnANat) {
@@ -148,12 +154,13 @@ TEST_F(DiagnosisTest, MixedIpVersionsAreNotBlamedOnANat) {
 
 TEST_F(DiagnosisTest, BrokenLinksToMembersThatWereNotAsked) {
   backend_.status_view.notes = wire::kPartlyReachable;
-  ExpectWrong("udp", "others cannot reach it directly", "'muster reachability'");
+  ExpectWrong("udp", "other members cannot reach it directly", "'muster reachability'");
 }
 
 TEST_F(DiagnosisTest, Address) {
   for (Inquiries::Peer& peer : checkup_.peers) peer.reaches_udp = peer.reaches_tcp = false;
-  ExpectWrong("address", "no member reaches this agent at 10.0.0.1:7946", "through to this host");
+  ExpectWrong("address", "no member can reach this agent at 10.0.0.1:7946",
+              "open UDP and TCP port 7946 on this host");
   checkup_.own_addresses = {*Address::Parse("fe80::1"), Address::V4(0x0a000109, 0)};
   ExpectWrong("address", "10.0.0.1:7946, which is not an address of this host",
               "--advertise=10.0.1.9");
@@ -165,7 +172,7 @@ TEST_F(DiagnosisTest, Address) {
 
 TEST_F(DiagnosisTest, Clock) {
   checkup_.peers[0].clock_lead = checkup_.peers[1].clock_lead = Duration::Millis(3500);
-  ExpectWrong("clock", "this clock is 3.500s behind the clocks of 2 members", "chrony");
+  ExpectWrong("clock", "this host's clock is 3.500s behind the clocks of 2 members", "chrony");
   checkup_.peers[0].clock_lead = checkup_.peers[1].clock_lead = -Duration::Seconds(60);
   ExpectWrong("clock", "ahead of", "chrony");
 }
@@ -174,7 +181,7 @@ TEST_F(DiagnosisTest, DescriptorsAndDisk) {
   checkup_.descriptors = 1000;
   ExpectWrong("descriptors", "1000 of 1024", "LimitNOFILE");
   checkup_.disk_free = uint64_t{3} << 20;
-  ExpectWrong("disk", "3 MiB are free on the disk of /var/lib/muster", "free at least 16 MiB");
+  ExpectWrong("disk", "3 MiB of disk space are free in /var/lib/muster", "free at least 16 MiB");
   backend_.folder_state.error = {errors::kDiskReadOnly, "identity: Read-only file system",
                                  "mount it"};
   ExpectWrong("disk", "identity: Read-only file system; the agent keeps running, but loses",
@@ -187,7 +194,7 @@ TEST_F(DiagnosisTest, Datastore) {
   EXPECT_EQ(Of("datastore").finding, "redis ok");
   presence.state.state = store::PresenceStatus::State::kFailing;
   presence.state.error = {errors::kUnavailable, "connection refused", "start the server"};
-  ExpectWrong("datastore", "fails: connection refused", "start the server");
+  ExpectWrong("datastore", "is failing: connection refused", "start the server");
   presence.state.error = {errors::kFailed, "odd"};
   const DoctorAnswer answer = Diagnose(backend_, checkup_, {});
   const auto check = std::ranges::find(answer.checks, "datastore", &CheckAnswer::name);
@@ -207,15 +214,16 @@ TEST_F(DiagnosisTest, Versions) {
 
 TEST_F(DiagnosisTest, Encryption) {
   EncryptionState& state = backend_.keys.now;
-  EXPECT_EQ(Of("encryption").finding, "off; anybody on the network can control this agent");
+  EXPECT_EQ(Of("encryption").finding,
+            "warning: encryption is off, so anyone on the network can control this agent");
   state.mode = "accept";
   state.plain_members = 2;
-  ExpectWrong("encryption", "2 members do not encrypt", "muster keys list");
+  ExpectWrong("encryption", "2 members do not use encryption", "muster keys list");
   state.plain_members = 1;
-  ExpectWrong("encryption", "1 member does not encrypt", "muster keys list");
+  ExpectWrong("encryption", "1 member does not use encryption", "muster keys list");
   state.strangers.push_back(
       {"10.0.0.9", "", "", {}, 1, {errors::kKeyDiffers, "other key", "give it the key"}});
-  ExpectWrong("encryption", "10.0.0.9 has no key in common", "give it the key");
+  ExpectWrong("encryption", "10.0.0.9 has no encryption key in common", "give it the key");
   state.error = {errors::kBadKey, "the key file is empty"};
   ExpectWrong("encryption", "the key file is empty", "muster reload");
 }
@@ -224,9 +232,9 @@ TEST_F(DiagnosisTest, Certificate) {
   constexpr int64_t kDay = 86'400;
   const int64_t now = backend_.ToUnixMicros(backend_.now()) / 1'000'000;
   certificate_ = {now - 60 * kDay, now + 30 * kDay};
-  EXPECT_EQ(Of("certificate").finding, "the certificate of the API is valid for 30d");
+  EXPECT_EQ(Of("certificate").finding, "the API's TLS certificate is valid for 30d");
   certificate_.expires = now + 3 * kDay;
-  ExpectWrong("certificate", "expires in 3d", "replace the files of --tls-cert and --tls-key");
+  ExpectWrong("certificate", "expires in 3d", "replace the --tls-cert and --tls-key files");
   certificate_.expires = now - 1;
   ExpectWrong("certificate", "has expired", "muster reload");
 }
@@ -235,7 +243,8 @@ TEST_F(DiagnosisTest, TheNeighbourTableMustHoldTheMembersOnTheLink) {
   checkup_.neighbours = 3000;
   EXPECT_EQ(Of("neighbours").result, "skipped");
   checkup_.neighbours_max = 1024;
-  ExpectWrong("neighbours", "keeps 1024", "sysctl -w net.ipv4.neigh.default.gc_thresh3=6000");
+  ExpectWrong("neighbours", "holds 1024 entries",
+              "sysctl -w net.ipv4.neigh.default.gc_thresh3=6000");
   checkup_.neighbours_max = 6000;
   EXPECT_EQ(Of("neighbours").result, "ok");
 }

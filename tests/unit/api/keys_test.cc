@@ -34,7 +34,7 @@ TEST_F(KeysRequests, TheListHasAMemberWithoutAnswer) {
   result.members.push_back({backend.members[1].id, {}, "", "it does not answer"});
   Answer(result);
   Json body = list->body();
-  EXPECT_NE(DumpJson(body["open"]).find("because of older members (n2)"), std::string::npos);
+  EXPECT_NE(DumpJson(body["open"]).find("some members run an old version (n2)"), std::string::npos);
   body.erase("open");
   EXPECT_EQ(DumpJson(body),
             R"({"members":[{"name":"n1","id":"00000001000000000000000000000001",)"

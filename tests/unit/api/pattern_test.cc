@@ -72,7 +72,7 @@ TEST(Pattern, BadRegexesAreRefusedWithAReason) {
       {"(a", "missing )"},
       {"a)", "unexpected )"},
       {"[a", "missing ]"},
-      {"*a", "no argument for repetition operator: *; this is a regular expression: write .*"},
+      {"*a", "no argument for repetition operator: *; patterns are regular expressions: write .*"},
       {"a|+", "no argument"},
       {"\\1", "back-references are not supported"},
       {"\\", "trailing \\"},

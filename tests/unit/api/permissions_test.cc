@@ -117,7 +117,8 @@ TEST(Permissions, EachRouteAnswersExactlyTheCallersWithItsRight) {
       EXPECT_EQ(is_refused, !Includes(right, needed->second))
           << name << " with the right " << RightName(right) << " " << request.authorization;
       if (!is_refused || right == Right::kNone) continue;
-      EXPECT_NE(exchange->message().find("needs the right '" + std::string(RightName(route.right))),
+      EXPECT_NE(exchange->message().find("needs the '" + std::string(RightName(route.right)) +
+                                         "' permission"),
                 std::string::npos)
           << exchange->message();
     }
@@ -160,7 +161,8 @@ TEST(Permissions, ARefusalSaysWhatIsMissing) {
   const HttpAccess access = AccessWith(FreeReads::kHost);
   const Request reader = RequestFrom(Caller::kRemote, kReadToken);
   const std::string weak = Refusal(reader, Right::kOperate, access);
-  EXPECT_NE(weak.find("needs the right 'operate'; this token has only 'read'"), std::string::npos)
+  EXPECT_NE(weak.find("needs the 'operate' permission; the token grants only 'read'"),
+            std::string::npos)
       << weak;
   EXPECT_EQ(weak.find(kReadToken), std::string::npos) << weak;
   const std::string none = Refusal(RequestFrom(Caller::kRemote), Right::kRead, access);
@@ -171,12 +173,28 @@ TEST(Permissions, ARefusalSaysWhatIsMissing) {
   EXPECT_NE(group.find("only the agent's user and root"), std::string::npos) << group;
 }
 
+TEST(Permissions, ARejectedRemoteReadNamesTheSettingThatAllowsIt) {
+  for (const HttpAccess& access : {HttpAccess(), AccessWith(FreeReads::kHost)}) {
+    const Request remote = RequestFrom(Caller::kRemote);
+    EXPECT_NE(Refusal(remote, Right::kRead, access).find("http-read"), std::string::npos);
+    EXPECT_EQ(Refusal(remote, Right::kUse, access).find("http-read"), std::string::npos);
+  }
+}
+
+TEST(Permissions, TheWebUiCanTellWhetherATokenWouldHelp) {
+  const Request remote = RequestFrom(Caller::kRemote);
+  const std::string ending = "must send a token\"";
+  EXPECT_NE(Refusal(remote, Right::kRead, AccessWith(FreeReads::kHost)).find(ending),
+            std::string::npos);
+  EXPECT_EQ(Refusal(remote, Right::kRead, HttpAccess()).find(ending), std::string::npos);
+}
+
 // Otherwise a wrong token would seem to work, as long as it is only used for reads.
 TEST(Permissions, AWrongTokenIsRefusedWhereNoneIsNeeded) {
   const HttpAccess access = AccessWith(FreeReads::kAnyone);
   const Request wrong = RequestFrom(Caller::kLoopback, "secret-secret-secret");
   const std::string refusal = Refusal(wrong, Right::kRead, access);
-  EXPECT_NE(refusal.find("does not know this token"), std::string::npos) << refusal;
+  EXPECT_NE(refusal.find("the token is not valid"), std::string::npos) << refusal;
   EXPECT_EQ(refusal.find("secret"), std::string::npos) << refusal;
   EXPECT_EQ(Refusal(wrong, Right::kNone, access), "") << "a health check";
   for (const char* odd : {"Basic dXNlcjpwYXNz", "Bearer", kReadToken}) {
@@ -346,7 +364,8 @@ TEST(Permissions, TheRefusalOfANameSaysHowToListIt) {
   request.host = "Web-1.:7980";
   EXPECT_NE(Refusal(request, Right::kRead, access).find("add http-hosts = ["), std::string::npos);
   access.hosts = {"web-2"};
-  EXPECT_NE(Refusal(request, Right::kRead, access).find("list http-hosts"), std::string::npos);
+  EXPECT_NE(Refusal(request, Right::kRead, access).find("to the agent's http-hosts setting"),
+            std::string::npos);
 }
 
 }  // namespace

@@ -149,7 +149,7 @@ TEST_F(PresenceApi, WhatIsNotThereIs404) {
   const auto unknown = Purge("db");
   AnswerList();
   EXPECT_EQ(unknown->status(), 404);
-  EXPECT_EQ(unknown->message(), "the datastore has no row for 'db'");
+  EXPECT_EQ(unknown->message(), "the datastore has no record for 'db'");
   EXPECT_TRUE(presence_.purges.empty());
 
   const auto renewed = Purge("web");
@@ -167,7 +167,7 @@ TEST_F(PresenceApi, AStoreThatFailsHalfWaySaysHowFarItCame) {
   Purged(true);
   Purged(absl::UnavailableError("connection lost"));
   EXPECT_EQ(call->status(), 503);
-  EXPECT_EQ(call->message(), "removed 1 row, then: connection lost");
+  EXPECT_EQ(call->message(), "removed 1 record, then failed: connection lost");
 }
 
 TEST_F(PresenceApi, ASilentStoreIsAnsweredForAndItsLateResultsAreHarmless) {

@@ -99,16 +99,16 @@ TEST_F(AskingTest, AStreamHasEachResultAsItComesAndThenTheCounts) {
 
 TEST(QueryShapes, EachStatusHasItsWordAndADetailOfItsOwn) {
   const std::tuple<Became, std::string, std::string> cases[] = {
-      {Became::kFailed, "failed", "has failed"},
+      {Became::kFailed, "failed", "handler failed"},
       {Became::kNoHandler, "no_handler", "[[handler]]"},
       {Became::kTooOld, "too_old", "upgrade"},
       {Became::kGone, "gone", "failed, left"},
       {Became::kRestarted, "gone", "restarted"},
-      {Became::kDropped, "dropped", "16 MiB together; ask fewer members"},
-      {Became::kSilent, "silent", "nothing has come from it in time"},
+      {Became::kDropped, "dropped", "16 MiB in total; query fewer members"},
+      {Became::kSilent, "silent", "it did not respond before the timeout"},
       {Became::kBusy, "silent", "too many"},
-      {Became::kRunning, "silent", "has taken the query"},
-      {Became::kInTransit, "silent", "still on its way"},
+      {Became::kRunning, "silent", "accepted the query"},
+      {Became::kInTransit, "silent", "still in transit"},
   };
   for (const auto& [status, word, detail] : cases) {
     const QueryResultAnswer row = ResultShape({.status = status});
@@ -118,7 +118,7 @@ TEST(QueryShapes, EachStatusHasItsWordAndADetailOfItsOwn) {
     EXPECT_FALSE(row.exit_code);
   }
   EXPECT_EQ(ResultDetail({.status = Became::kFailed, .exit_code = 7}),
-            "its program has ended with exit code 7");
+            "its handler exited with code 7");
   EXPECT_FALSE(ResultShape({.detail = "odd"}).detail);
 }
 
@@ -134,10 +134,8 @@ TEST_F(AskingTest, ChoosesEachMemberThatIsUpOnce) {
             "n1 web-1 ");
   EXPECT_EQ(AskedBy(R"(, "members": ["db-1", "web-2"], "tags": ["role=db"])"), "db-1 ");
   EXPECT_EQ(AskedBy(R"(, "members": ["web-1", "web-9"])"), "404 no member named 'web-9'");
-  EXPECT_EQ(AskedBy(R"(, "members": ["web-[45]"])"),
-            "404 no member that is up has the name 'web-[45]'");
-  EXPECT_EQ(AskedBy(R"(, "tags": ["role=mail"])"),
-            "404 no member that is up has the tag 'role=mail'");
+  EXPECT_EQ(AskedBy(R"(, "members": ["web-[45]"])"), "404 no live member has the name 'web-[45]'");
+  EXPECT_EQ(AskedBy(R"(, "tags": ["role=mail"])"), "404 no live member has the tag 'role=mail'");
 }
 
 TEST_F(AskingTest, ANamedMemberThatIsNotUpIsGone) {
@@ -147,7 +145,7 @@ TEST_F(AskingTest, ANamedMemberThatIsNotUpIsGone) {
   EXPECT_EQ(answer["asked"], 1);
   EXPECT_EQ(answer["timed_out"], false);
   EXPECT_EQ(answer["results"][0]["result"], "gone");
-  EXPECT_EQ(answer["results"][0]["detail"], "it was not asked, because its status is failed");
+  EXPECT_EQ(answer["results"][0]["detail"], "it was not queried, because its status is failed");
   const ExchangePtr stream = Ask(R"(, "members": ["db-1", "n1"])", "?stream=1");
   EXPECT_EQ(ReadEvents(stream).at(0)["result"], "gone");
   AnswerAll("");

@@ -60,17 +60,17 @@ TEST_F(Register, WhatARequestLeavesOutStaysAsItIs) {
 TEST_F(Register, WrongOrdersAreExplained) {
   Put("checked:80", R"({"check":"tcp"})");
   const std::vector<std::vector<std::string>> wrong = {
-      {"web", "{}", "'web' is not a service and its port, such as web:8080"},
+      {"web", "{}", "'web' is not a service name and port, such as web:8080"},
       {"web:", "{}", "'web:' is not a service"},
       {":80", "{}", "':80' is not a service"},
       {"web:0", "{}", "'web:0' is not a service"},
       {"web:65536", "{}", "'web:65536' is not a service"},
-      {"web:80?hold=maybe", "{}", "hold 'maybe' is neither 0 nor 1"},
+      {"web:80?hold=maybe", "{}", "hold 'maybe' must be 0 or 1"},
       {"web:80", R"({"state":"up"})", "unknown field 'state'"},
       {"web:80", R"({"every":"often"})", "every 'often' is not a duration such as 2s"},
       {"web:80", R"({"status":"dead"})", "status 'dead' is not one of up, draining, down"},
-      {"web:80", R"({"reason":"x"})", "reason: it is only for the status down"},
-      {"checked:80", R"({"status":"up"})", "status: the check 'tcp' determines the status"}};
+      {"web:80", R"({"reason":"x"})", "reason: this field is allowed only with the status down"},
+      {"checked:80", R"({"status":"up"})", "status: the health check 'tcp' determines the status"}};
   for (const std::vector<std::string>& each : wrong) {
     const auto call = Put(each[0], each[1]);
     EXPECT_EQ(call->status(), 400) << each[0] << each[1];

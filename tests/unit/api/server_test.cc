@@ -73,7 +73,7 @@ TEST(Listen, AForeignGroupIsNamedWithItsFlag) {
   ShortFolder folder;
   const NoChown powerless;
   const std::string error(UnixListener::Open(folder.socket(), "54321").status().message());
-  EXPECT_NE(error.find("to group 54321; "), std::string::npos) << error;
+  EXPECT_NE(error.find(" to 54321; "), std::string::npos) << error;
   EXPECT_NE(error.find("--socket-group"), std::string::npos) << error;
   EXPECT_EQ(error.find("check the path"), std::string::npos) << error;
   EXPECT_NE(access(folder.socket().c_str(), F_OK), 0) << "no socket is left behind";
@@ -122,7 +122,7 @@ TEST(Listen, ABusyPortIsNamed) {
   const absl::Status second = ListenTcp(bound, &unused).status();
   EXPECT_EQ(second.code(), absl::StatusCode::kAlreadyExists);
   EXPECT_NE(second.ToString().find(bound.ToString()), std::string::npos) << second;
-  EXPECT_NE(second.ToString().find("another with --http"), std::string::npos) << second;
+  EXPECT_NE(second.ToString().find("another port with --http"), std::string::npos) << second;
   EXPECT_EQ(ListenTcp(Address::V4(0x08080808, 1), &unused).status().code(),
             absl::StatusCode::kInvalidArgument);
   close(*first);

@@ -297,7 +297,7 @@ TEST_F(ServiceLists, EachServiceStaysNearWhileEnoughOfItIsUp) {
   Announce(ServiceStatus::kUp);
   EXPECT_EQ(Listed("?near=1&status=up"), "web@n2");
   EXPECT_EQ(Get("/v1/owner/a?service=web&near=1")->body()["near"], false);
-  EXPECT_EQ(Listed("?near=2"), "near '2' is neither 0 nor 1");
+  EXPECT_EQ(Listed("?near=2"), "near '2' must be 0 or 1");
   EXPECT_EQ(Listed("?near_min=0"), "near_min '0' is not a number from 1 to 1000");
 }
 

@@ -153,13 +153,13 @@ TEST_F(UserEventRequests, BadInputIsNamed) {
         Case{"{\"name\":\"a\xff\"}", "not valid UTF-8"}, Case{"no json", "not JSON"},
         Case{"{}", "missing"}, Case{R"({"name":"a","colour":"red"})", "unknown"},
         Case{R"({"name":"a","payload":"x","payload_base64":"eA=="})", "not both"},
-        Case{R"({"name":"a","payload_base64":"%%"})", "not base64"},
+        Case{R"({"name":"a","payload_base64":"%%"})", "not valid base64"},
         Case{R"({"name":"a","wait":"most"})", "'most'"}, Case{R"({"name":"a","wait":"0"})", "'0'"},
         Case{R"({"name":"a","wait":"101%"})", "'101%'"},
         Case{R"({"name":"a","wait":""})", "wait ''"},
         Case{R"({"name":"a","wait":"all","timeout":"soon"})", "'soon'"},
         Case{R"({"name":"a","wait":"all","timeout":"2h"})", "10m"},
-        Case{R"({"name":"a","timeout":"2s"})", "needs wait"}}) {
+        Case{R"({"name":"a","timeout":"2s"})", "requires wait"}}) {
     const auto refused = Post(c.body);
     EXPECT_EQ(refused->status(), 400) << c.body;
     EXPECT_NE(refused->message().find(c.part), std::string::npos)

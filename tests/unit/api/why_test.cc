@@ -65,10 +65,11 @@ TEST_F(WhyRequests, SaysTheCauseTheVerdictsAndTheEvidence) {
   const Json why = Ask({absl::OkStatus(), {Seen(2, true)}});
   EXPECT_EQ(backend.inquiry.questions.back().first, IdOf(4));
   EXPECT_EQ(why["cause"],
-            "n4 failed because its agent does not run, or a firewall rejects its port: connections "
-            "to 10.0.0.4:7946 are refused.");
+            "n4 failed because connections to 10.0.0.4:7946 are refused. Either its agent is not "
+            "running, or a firewall rejects the port.");
   EXPECT_EQ(why["advice"],
-            "start the agent on that host; its log says why it ended. If it runs, open port 7946");
+            "start the agent on that host; its log shows why it stopped. If it is running, open "
+            "port 7946");
   ASSERT_EQ(why["verdicts"].size(), 2u);
   EXPECT_EQ(DumpJson(why["verdicts"][0]),
             R"({"time":"1970-01-01T00:00:05.000Z","type":"member.failed","by":["n2"],)"
@@ -123,15 +124,15 @@ TEST_F(WhyRequests, TellsTheLastVerdictOnAMemberThatIsNotBack) {
   awaited.attributes = backend.view(3).attributes();
   backend.not_back.members = {&awaited};
   backend.members.pop_back();
-  const std::string words = "'n4' was a member before this agent's restart, and is not back yet";
+  const std::string words =
+      "'n4' was a member before this agent restarted, and has not rejoined yet";
   EXPECT_EQ(Get("/v1/members/n4/why")->message(), words) << "earlier runs have no verdict";
   for (StreamEvent& event : backend.past.events) event.time_us = 500'000;
   const ExchangePtr sent = Get("/v1/members/n4/why");
   EXPECT_EQ(sent->status(), 404);
-  EXPECT_EQ(
-      sent->message(),
-      words +
-          "; the last verdict was member.failed at 1970-01-01T00:00:05.000Z by n2: process gone");
+  EXPECT_EQ(sent->message(), words +
+                                 "; its last recorded event was member.failed at "
+                                 "1970-01-01T00:00:05.000Z, reported by n2: process gone");
 }
 
 TEST_F(WhyRequests, AnswersWithoutTheDiskAndSaysSo) {
@@ -146,7 +147,7 @@ TEST_F(WhyRequests, AnswersWithoutTheDiskAndSaysSo) {
   ASSERT_EQ(backend.inquiry.questions.size(), 1u);
   const auto done = backend.inquiry.questions.back().second;
   done({});
-  EXPECT_EQ(sent->body()["history_error"], "the disk does not answer");
+  EXPECT_EQ(sent->body()["history_error"], "the disk is not responding");
   EXPECT_EQ(sent->body()["verdicts"].size(), 1u);
 
   backend.past.read_status = absl::DataLossError("cannot read history.jsonl");
@@ -181,13 +182,13 @@ TEST_F(WhyRequests, ABusyAgentSaysSo) {
 // Every reason has a sentence of its own, which names the member and ends with a full stop.
 TEST_F(WhyRequests, EachReasonHasItsSentence) {
   const std::pair<Reason, const char*> failures[] = {
-      {Reason::kProcessGone, "does not run"},
-      {Reason::kProcessFrozen, "hangs"},
-      {Reason::kHostUnreachable, "is down"},
+      {Reason::kProcessGone, "is not running"},
+      {Reason::kProcessFrozen, "is frozen"},
+      {Reason::kHostUnreachable, "its agent is unreachable"},
       {Reason::kLossy, "loses 40 %"},
       {Reason::kFlapping, "failed again soon"},
-      {Reason::kNoAnswer, "answered nobody"},
-      {wire::Unconfirmed(Reason::kProcessGone), "No other member could confirm that"},
+      {Reason::kNoAnswer, "did not respond to any member"},
+      {wire::Unconfirmed(Reason::kProcessGone), "No other member could confirm this"},
   };
   for (const auto& [reason, words] : failures) {
     backend.members[3].reason = reason;
@@ -198,7 +199,7 @@ TEST_F(WhyRequests, EachReasonHasItsSentence) {
   }
   backend.members[3].state = State::kLeft;
   for (const auto& [reason, words] :
-       {std::pair{Reason::kLeft, "left the cluster on purpose"},
+       {std::pair{Reason::kLeft, "left the cluster gracefully"},
         std::pair{Reason::kForced, "force-leave"}, std::pair{Reason::kEvicted, "--evict"},
         std::pair{Reason::kReplaced, "took over"}}) {
     backend.members[3].reason = reason;
@@ -208,21 +209,22 @@ TEST_F(WhyRequests, EachReasonHasItsSentence) {
 }
 
 TEST_F(WhyRequests, ALiveMemberCanHaveAPastToo) {
-  EXPECT_EQ(Ask({}, "n2")["cause"], "n2 is alive, and no member has missed it lately.");
+  EXPECT_EQ(Ask({}, "n2")["cause"],
+            "n2 is alive, and no member has had trouble reaching it recently.");
   Inquiries::Testimony seen = Seen(3, true);
   seen.evidence.end = Evidence::End::kRefuted;
   EXPECT_EQ(Ask({absl::OkStatus(), {seen}}, "n2")["cause"],
-            "n2 is alive: it was silent for a while, and answered again.");
+            "n2 is alive. It was unresponsive for a while, and then recovered.");
   seen.evidence.end = Evidence::End::kDropped;
   EXPECT_EQ(Ask({absl::OkStatus(), {seen}}, "n2")["cause"],
-            "n2 is alive, but n3 could not reach it; other members could.");
+            "n2 is alive, but n3 could not reach it, although other members could.");
 }
 
 TEST_F(WhyRequests, TheNoteOfALiveMemberIsTold) {
   backend.members[1].notes = wire::kPartlyReachable;
-  EXPECT_EQ(Ask({}, "n2")["advice"], "run 'muster reachability' on n2; it names them");
+  EXPECT_EQ(Ask({}, "n2")["advice"], "run 'muster reachability' on n2 to list them");
   backend.members[1].notes = wire::kNoUdp;
-  EXPECT_EQ(Ask({}, "n2")["advice"], "let UDP port 7946 through on that host, in both directions");
+  EXPECT_EQ(Ask({}, "n2")["advice"], "open UDP port 7946 on that host, in both directions");
 }
 
 TEST(VerdictLogTest, KeepsTheNewestAndLeavesOutJoins) {

@@ -19,7 +19,7 @@ class LostZones : public testing::Test, protected ServiceHarness {
  protected:
   static constexpr int64_t kMorning = 7 * 3600 + 35 * 60;  // 07:35:00
   static constexpr char kAms[] =
-      "zone ams: all 3 members failed at 07:35:22 UTC; its link or its power may be down";
+      "zone ams: all 3 members failed at 07:35:22 UTC; its network link or its power may be down";
 
   // This agent and n2 are in fra.
   LostZones() {
@@ -112,7 +112,8 @@ TEST_F(LostZones, AnEarlierFailureOrAnAbsenceDoesNotHideTheLoss) {
   Fail("ams", {20, 22});
   FakeMember& other = Add("ams", wire::State::kFailed, -3600, wire::Reason::kProcessGone);
   const std::string finding =
-      "zone ams: its last 2 live members failed at 07:35:22 UTC; its link or its power may be down";
+      "zone ams: its last 2 live members failed at 07:35:22 UTC; its network link or its power may "
+      "be down";
   EXPECT_EQ(Found(), finding);
   other.state = wire::State::kAway;
   other.reason = wire::Reason::kNone;
@@ -129,11 +130,12 @@ TEST_F(LostZones, HostsThatAnswerHaveALinkAndPower) {
   Fail("b", {0}, wire::Reason::kProcessGone);
   Fail("b", {0});
   Fail("c", {0, 0}, wire::Reason::kLossy);
-  EXPECT_EQ(Found(),
-            "zone a: all 2 members failed at 07:35:00 UTC; its hosts answer, but their agents do "
-            "not\nzone b: all 2 members failed at 07:35:00 UTC; 1 of its hosts still answers, the "
-            "others do not\nzone c: all 2 members failed at 07:35:00 UTC; its link may be losing "
-            "packets");
+  EXPECT_EQ(
+      Found(),
+      "zone a: all 2 members failed at 07:35:00 UTC; its hosts are reachable, but their agents do "
+      "not respond\nzone b: all 2 members failed at 07:35:00 UTC; only 1 of its hosts can still be "
+      "reached\nzone c: all 2 members failed at 07:35:00 UTC; its network link may be losing "
+      "packets");
 }
 
 TEST_F(LostZones, IfAllOtherZonesGoAtOnceTheOwnLinkIsSuspected) {
@@ -145,10 +147,11 @@ TEST_F(LostZones, IfAllOtherZonesGoAtOnceTheOwnLinkIsSuspected) {
     return texts;
   };
   using Texts = std::vector<std::string>;
-  EXPECT_EQ(whys(),
-            Texts(2, "no other zone answers, so the link of this agent's zone may be down"));
+  EXPECT_EQ(
+      whys(),
+      Texts(2, "no other zone responds, so the network link of this agent's zone may be down"));
   Add("par", wire::State::kAlive, 0, wire::Reason::kNone);
-  EXPECT_EQ(whys(), Texts(2, "its link or its power may be down"));
+  EXPECT_EQ(whys(), Texts(2, "its network link or its power may be down"));
 }
 
 TEST_F(LostZones, AnAgentThatIsCutOffBlamesNoZone) {
@@ -169,7 +172,7 @@ TEST_F(LostZones, Status) {
 
 TEST_F(LostZones, DoctorSaysItOnce) {
   Fail("old", {-3600});
-  EXPECT_EQ(Check("zones").finding, "members are up in fra; note: none is up in old");
+  EXPECT_EQ(Check("zones").finding, "members are up in fra; note: no member is up in old");
   backend.members.pop_back();
   Fail("ams", {20, 22, 21});
   backend.doubt_now = {"3 of 5 members failed at once", "look", {}};
@@ -185,12 +188,12 @@ TEST_F(LostZones, DoctorSaysItOnce) {
 TEST_F(LostZones, WhyNamesTheZoneUnlessTheMemberHasACauseOfItsOwn) {
   Fail("ams", {20, 22, 21});
   const Json why = Why("n3");
-  EXPECT_EQ(why["cause"], "n3 failed with the rest of " + std::string(kAms) + ".");
+  EXPECT_EQ(why["cause"], "n3 failed together with the rest of " + std::string(kAms) + ".");
   EXPECT_EQ(why["lost_zone"]["finding"], kAms);
   EXPECT_FALSE(Why("n2").contains("lost_zone"));
   Fail("ams", {-3600}, wire::Reason::kProcessGone);
   const std::string cause = Why("n6")["cause"];
-  EXPECT_TRUE(cause.starts_with("n6 failed because its agent does not run")) << cause;
+  EXPECT_TRUE(cause.starts_with("n6 failed because connections to")) << cause;
   EXPECT_NE(cause.find("Note: zone ams: its last 3 live members"), std::string::npos) << cause;
 }
 
