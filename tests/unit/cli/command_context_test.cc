@@ -41,7 +41,8 @@ TEST_F(CallTest, NoAgentIsExitCodeFive) {
   EXPECT_EQ(err_,
             "error: cannot reach the agent at unix:/run/fake.sock\n"
             "  Connection refused\n"
-            "  try: start it\n");
+            "  try: start it\n" +
+                LinkOf("agent_unreachable"));
 }
 
 TEST_F(CallTest, AnUntrustedCertificateIsExitCodeFive) {
@@ -72,7 +73,7 @@ TEST_F(CallTest, SignalIsExitCode130) {
 
 TEST_F(CallTest, AnUnknownErrorFormatStillShowsTheStatus) {
   EXPECT_EQ(CallOnce({.status = 500, .body = "<html>oops"}), ExitCode::kError);
-  EXPECT_TRUE(HasPart(err_, "answered 500"));
+  EXPECT_TRUE(HasPart(err_, "responded with HTTP status 500"));
 }
 
 TEST_F(CallTest, ErrorsAreEscaped) {

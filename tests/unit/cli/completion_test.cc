@@ -219,8 +219,10 @@ TEST_F(OddTagCompletionTest, ItIsQuotedForThePlaceWhereItGoes) {
 
 TEST_F(CompletionTest, EachShellGetsItsFormat) {
   EXPECT_EQ(OutputOf("completion bash -- keyg"), "keygen\n");
-  EXPECT_EQ(OutputOf("completion zsh -- keyg"), "keygen:print a new key for a cluster\n");
-  EXPECT_EQ(OutputOf("completion fish -- keyg"), "keygen\tprint a new key for a cluster\n");
+  EXPECT_EQ(OutputOf("completion zsh -- keyg"),
+            "keygen:generate an encryption key for a cluster\n");
+  EXPECT_EQ(OutputOf("completion fish -- keyg"),
+            "keygen\tgenerate an encryption key for a cluster\n");
   EXPECT_EQ(OutputOf("completion zsh -- member d"), "db-1\n");
   for (const std::string shell : {"bash", "zsh", "fish"}) {
     EXPECT_TRUE(HasPart(OutputOf("completion " + shell), "muster completion " + shell + " --"));

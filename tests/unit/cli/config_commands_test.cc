@@ -111,7 +111,7 @@ TEST_F(ConfigCommandsTest, ASettingBelowATableIsNoticed) {
   EXPECT_EQ(err_, "");
   for (const std::string table : {"[tags]\n", "[[handler]]\nrun = [\"/bin/true\"]\n"}) {
     EXPECT_EQ(check(table + "join = [\"a\"]\n"), ExitCode::kError);
-    EXPECT_NE(err_.find("try: move a setting of the agent to the top"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("try: move agent settings to the top"), std::string::npos) << err_;
   }
 }
 

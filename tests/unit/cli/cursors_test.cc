@@ -25,7 +25,7 @@ TEST_F(CursorsTest, ListShowsReadersAndTheEnd) {
 TEST_F(CursorsTest, RemoveSaysWhatStays) {
   agent_.On("DELETE /v1/cursors/job-%2A", R"({"removed":["job-1","job-2"],"in_use":["job-3"]})");
   EXPECT_EQ(OutputOf("cursors remove job-*"), "2 cursors removed\n");
-  EXPECT_EQ(err_, "the cursor 'job-3' stays: it has a reader\n");
+  EXPECT_EQ(err_, "the cursor 'job-3' was not removed, because it is in use\n");
   EXPECT_EQ(OutputOf("cursors remove job-* -o name"), "job-1\njob-2\n");
 }
 

@@ -54,8 +54,8 @@ TEST_F(EventsTest, TableDescribesEventsThatAreNotAboutAMember) {
   EXPECT_EQ(out_,
             "T  agreement         some peers differ\n"
             "T  agreement         all peers agree\n"
-            "T  self.isolated     hears nobody\n"
-            "T  self.isolated     hears others again\n"
+            "T  self.isolated     isolated from all other members\n"
+            "T  self.isolated     no longer isolated\n"
             "T  self.health       3 (0 is good)\n"
             "T  reset             the disk failed\n"
             "T  member.restarted  n1  its agent restarted\n"
@@ -158,7 +158,7 @@ TEST_F(UserEventsTest, EveryOptionReachesTheAgent) {
             ExitCode::kUnreachable);
   EXPECT_EQ(agent_.requests().back(),
             "STREAM /v1/events?type=user&name=cache.%2A&cursor=web&from_start=1");
-  EXPECT_TRUE(HasPart(err_, "the cursor 'web' is new: it begins with the oldest event"));
+  EXPECT_TRUE(HasPart(err_, "the cursor 'web' is new; it starts at the oldest event"));
 }
 
 TEST_F(UserEventsTest, ACursorMovesOnceForTheEventsThatArriveTogether) {
@@ -232,7 +232,7 @@ TEST_F(LostAgentTest, ANewDataFolderIsNotHidden) {
   agent_.On("PUT /v1/cursors/web", "{}");
   agent_.On("GET /v1/health/live", "{}");
   EXPECT_EQ(Run("events --cursor=web"), ExitCode::kUnreachable);
-  EXPECT_TRUE(HasPart(err_, "the event 3-3: its data folder is new"));
+  EXPECT_TRUE(HasPart(err_, "the event 3-3, because its data directory is new"));
 }
 
 TEST_F(UserEventsTest, NothingIsConfirmedThatCouldNotBePrinted) {
@@ -263,11 +263,13 @@ TEST_F(UserEventsTest, ACommandThatHangsIsNamedAndKilledAtItsLimit) {
   EXPECT_EQ(Run("events --cursor=web --exec=./drop --exec-timeout=40s"), ExitCode::kError);
   EXPECT_EQ(process_.last_limit, Duration::Seconds(40));
   EXPECT_TRUE(Confirmed().empty());
-  EXPECT_TRUE(err_.starts_with(
-      "warning: the command for the event 3-2 still runs after 30s, and all later events wait: "
-      "./drop\n"
-      "error: the command for the event 3-2 did not end within 40s and was killed; --exec-timeout "
-      "sets that limit\n"))
+  EXPECT_TRUE(
+      err_.starts_with("warning: the command for the event 3-2 is still running after 30s, which "
+                       "delays all later events: "
+                       "./drop\n"
+                       "error: the command for the event 3-2 did not finish within 40s and was "
+                       "killed; --exec-timeout "
+                       "sets that limit\n"))
       << err_;
 }
 

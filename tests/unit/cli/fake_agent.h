@@ -128,6 +128,10 @@ CommandLine Typed(const Words& words);
 testing::AssertionResult HasPart(const std::string& text, const std::string& part);
 // How often `part` occurs in `text`.
 size_t CountOf(const std::string& text, const std::string& part);
+// The last line of an error with this code.
+inline std::string LinkOf(const std::string& code) {
+  return "  manual: /usr/share/doc/muster/manual/errors.md#" + code + "\n";
+}
 
 // For tests of one command: the fake agent, and the output of the command.
 class CommandTest : public testing::Test {

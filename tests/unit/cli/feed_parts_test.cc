@@ -107,8 +107,8 @@ TEST(FeedTemplateTest, RepeatsAPartForEachInstance) {
 }
 
 TEST(FeedTemplateTest, ATemplateWithoutAPartIsRefused) {
-  EXPECT_TRUE(
-      Rendered(" \n").starts_with("error: the template t lists no instance\n  it is empty"));
+  EXPECT_TRUE(Rendered(" \n").starts_with(
+      "error: the template t does not list any instances\n  it is empty"));
   EXPECT_NE(Rendered("server 10.0.0.1;\n").find("it has no '{{each}}'"), std::string::npos);
 }
 
@@ -141,7 +141,7 @@ TEST(FeedTemplateTest, ATagCannotChangeTheMeaningOfTheFile) {
   ASSERT_TRUE(own.ok());
   const FeedTemplate::Rendering rendering = *own->Render({instance});
   EXPECT_EQ(rendering.text, "5 - 7");
-  EXPECT_TRUE(rendering.warning.starts_with("the tag zone of web at n1 is not used"))
+  EXPECT_TRUE(rendering.warning.starts_with("the tag zone of web at n1 is ignored"))
       << rendering.warning;
   EXPECT_EQ(own->Render({At("10.0.0.1:80")})->warning, "");
 }
@@ -150,11 +150,11 @@ TEST(FeedTemplateTest, ErrorsNameTheLine) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {"{{each}}\n\n{{ip}\n{{end}}", "line 3\n  '{{' has no '}}' on the same line"},
            {"{{each}}\n{{ip", "line 2\n  '{{' has no '}}' on the same line"},
-           {"\n{{ip}}", "line 2\n  '{{ip}}' belongs to no instance"},
+           {"\n{{ip}}", "line 2\n  '{{ip}}' is outside an '{{each}}' section"},
            {"{{each}}{{tag.}}{{end}}", "line 1\n  '{{tag.}}' is unknown"},
            {"\n{{each}}\n{{ip}}\n", "line 2\n  '{{each}}' has no '{{end}}'"},
-           {"{{each}}\n{{each}}", "line 2\n  this part begins inside another"},
-           {"{{end}}", "line 1\n  no part begins before it"}}) {
+           {"{{each}}\n{{each}}", "line 2\n  this section cannot be nested inside another"},
+           {"{{end}}", "line 1\n  '{{end}}' has no section to close"}}) {
     const std::string all = Rendered(text);
     EXPECT_NE(all.find("the template t has an error on " + error), std::string::npos) << all;
     EXPECT_NE(all.find("\n  try: "), std::string::npos) << all;
@@ -369,7 +369,7 @@ std::string LineOf(const std::string& member, const std::string& service, HostNa
 TEST(HostNamesTest, AMemberCannotTakeTheNameOfAForeignHost) {
   HostNames names("web-1", "own", false);
   EXPECT_EQ(LineOf("mirror.example.org", "web", &names), "10.0.0.2 web\n");
-  EXPECT_TRUE(names.Warning().starts_with("names such as 'mirror.example.org' are left out"));
+  EXPECT_TRUE(names.Warning().starts_with("names such as 'mirror.example.org' are omitted"));
 }
 
 TEST(HostNamesTest, NoOtherMemberGetsAReservedNameInAnySpelling) {
@@ -388,7 +388,8 @@ TEST(HostNamesTest, NoOtherMemberGetsAReservedNameInAnySpelling) {
         EXPECT_EQ(LineOf(spelling, "web", &names), "10.0.0.2 web\n");
         EXPECT_EQ(LineOf("n2", spelling, &names), "10.0.0.2 n2\n");
         EXPECT_EQ(LineOf(spelling, spelling, &names), "");
-        EXPECT_NE(names.Warning().find("are left out: '" + spelling + "';"), std::string::npos)
+        EXPECT_NE(names.Warning().find("look like IP addresses: '" + spelling + "';"),
+                  std::string::npos)
             << names.Warning();
       }
     }
@@ -426,11 +427,11 @@ TEST(NearFilterTest, TellsWhenTheListLeavesTheZoneAndWhenItReturns) {
   };
   EXPECT_EQ(choose({near, far}), Strings{"n1"});
   EXPECT_EQ(choose({far}), (Strings{"warning: too few instances of web are up in zone fra, so the "
-                                    "list has those of all zones",
+                                    "list includes all zones",
                                     "n2"}));
   EXPECT_EQ(choose({far}), Strings{"n2"});
   EXPECT_EQ(choose({near, far}),
-            (Strings{"the list has only the instances of web in zone fra again", "n1"}));
+            (Strings{"the list is again limited to the instances of web in zone fra", "n1"}));
 }
 
 TEST(NearOptionsTest, TheMinimumImpliesNearAndHasALimit) {
@@ -450,7 +451,7 @@ TEST(GroupedTemplateTest, TheFormForDnsLeavesOutNamesThatCannotBeHostNames) {
   const auto own = FeedTemplate::Parse("t", "{{services|dns ,}}{{service}}{{end}}");
   const FeedTemplate::Rendering rendering = *own->Render(instances, {"db"});
   EXPECT_EQ(rendering.text, "API,a.b,web");
-  EXPECT_TRUE(rendering.warning.starts_with("these services are left out: '.web', 'Db', 'Web'"))
+  EXPECT_TRUE(rendering.warning.starts_with("these services are omitted: '.web', 'Db', 'Web'"))
       << rendering.warning;
 
   const auto all = FeedTemplate::Parse("t", "{{services ,}}{{service}}{{end}}");

@@ -97,10 +97,11 @@ TEST_F(FeedTest, KeepsTheLastListWhileTheAgentIsAwayOrCutOff) {
   EXPECT_EQ(Servers(), Strings{"10.0.0.3:80;"});
   EXPECT_EQ(process_.runs.size(), 2u) << "no list between the first and the last was used";
   EXPECT_EQ(CountOf(err_, "this agent hears no other"), 1u) << err_;
-  EXPECT_EQ(CountOf(err_, "may be wrong; the last list stays in use"), 1u) << err_;
-  EXPECT_EQ(CountOf(err_, "cannot reach the agent at unix:/run/fake.sock; the last"), 1u) << err_;
-  EXPECT_EQ(CountOf(err_, "no instance of 'web' is up; the last"), 1u) << err_;
-  EXPECT_EQ(CountOf(err_, "solved: no instance of 'web' is up"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "may be stale; the previous list remains in use"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "cannot reach the agent at unix:/run/fake.sock; the previous"), 1u)
+      << err_;
+  EXPECT_EQ(CountOf(err_, "no instance of 'web' is up; the previous"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "problem resolved: no instance of 'web' is up"), 1u) << err_;
   EXPECT_EQ(agent_.requests()[13], "GET /v1/services?name=web&status=up")
       << "a new agent counts anew";
 }
@@ -164,11 +165,11 @@ TEST_F(FeedTest, ACommandThatHangsDoesNotStopTheFeed) {
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   EXPECT_EQ(process_.runs.size(), 2u);
   EXPECT_EQ(CountOf(err_,
-                    "warning: the command did not end within 30s and was killed (--exec-timeout "
+                    "warning: the command did not finish within 30s and was killed (--exec-timeout "
                     "sets that limit); it will be retried"),
             1u)
       << err_;
-  EXPECT_EQ(CountOf(err_, "solved: the command did not end"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "problem resolved: the command did not finish"), 1u) << err_;
 }
 
 TEST_F(FeedTest, AFileThatCannotBeWrittenIsTriedAgain) {
@@ -226,7 +227,8 @@ TEST_F(FeedTest, ATemplateWithAnErrorLeavesTheOldFile) {
   EXPECT_EQ(err_, "error: the template " + feed_.kind +
                       " has an error on line 3\n"
                       "  '{{adress}}' is unknown\n"
-                      "  try: use address, ip, port, member, service, weight or tag.KEY\n");
+                      "  try: use address, ip, port, member, service, weight or tag.KEY\n" +
+                      LinkOf("bad_template"));
   EXPECT_EQ(File(), "old\n");
   EXPECT_TRUE(agent_.requests().empty());
   folder_.Write("web.template", "# mine\n{{each}}\n{{address}}\n{{end}}\n");
@@ -243,10 +245,12 @@ TEST_F(FeedTest, AnAgentWithoutAPlaceForAWaitIsReadEachSecondWithOneWarning) {
   Say(ServicesJson(10, {InstanceAt("10.0.0.10:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), Strings{"10.0.0.10:80;"});
-  EXPECT_EQ(CountOf(err_, "warning: too many waits; the list is read each second instead\n"), 1u)
+  EXPECT_EQ(
+      CountOf(err_, "warning: too many waits; the feed polls the list every second instead\n"), 1u)
       << err_;
   EXPECT_EQ(CountOf(err_, "warning"), 1u) << err_;
-  EXPECT_TRUE(err_.ends_with("solved: too many waits\nerror: stopped after 40s\n")) << err_;
+  EXPECT_TRUE(err_.ends_with("problem resolved: too many waits\nerror: stopped after 40s\n"))
+      << err_;
 }
 
 TEST_F(FeedTest, ATemplateCanBeAPipe) {
@@ -271,7 +275,7 @@ TEST_F(FeedTest, WrongOptionsAreFoundWithoutAnAgent) {
            {folder_.path() + " --to=-", "cannot read the template"},
            {"nginx", "--to is missing"},
            {"nginx --haproxy-socket=s", "is only for haproxy"},
-           {"haproxy --service=w* --to=-", "one service"}}) {
+           {"haproxy --service=w* --to=-", "exact service name"}}) {
     EXPECT_EQ(Run("feed --service=web " + words), ExitCode::kUsage);
     EXPECT_TRUE(HasPart(err_, error));
   }
@@ -295,7 +299,7 @@ TEST_F(FeedTest, OnlyAFileOfOthersIsCopied) {
   Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
   feed_.once = true;
   EXPECT_EQ(Feed(), ExitCode::kOk);
-  EXPECT_EQ(CountOf(err_, "a copy is in " + folder_ / ".web.before-feed\n"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "a backup was saved as " + folder_ / ".web.before-feed\n"), 1u) << err_;
   EXPECT_EQ(Feed(), ExitCode::kOk);
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_.path()), {}), 2);
@@ -313,7 +317,8 @@ TEST_F(FeedTest, AFileThatVanishesOrChangesComesBack) {
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
   EXPECT_EQ(process_.runs.size(), 3u);
-  for (const char* const part : {"somebody had removed", "somebody had changed", "a copy is in"}) {
+  for (const char* const part :
+       {"another process removed", "another process changed", "a backup was saved as"}) {
     EXPECT_EQ(CountOf(err_, part), 1u) << err_;
   }
 }
@@ -330,7 +335,7 @@ TEST_F(FeedTest, AFileThatItsCheckRefusesIsNotUsed) {
   EXPECT_EQ(Feed(), ExitCode::kOk);
   feed_.exec = "reload";
   EXPECT_EQ(Feed(), ExitCode::kError);
-  EXPECT_EQ(CountOf(err_, "the check of the new file failed with exit code 3"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "the --check command failed with exit code 3"), 1u) << err_;
   EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
   EXPECT_EQ(process_.runs.size(), 2u) << "no reload";
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_.path()), {}), 1);
@@ -343,7 +348,7 @@ TEST_F(FeedTest, AnInstanceThatFlapsComesBackWhenItIsSteady) {
     agent_.On("GET /v1/services", Reply{.body = ServicesJson(version, up), .waits = version == 41});
   }
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf(err_, "web at 10.0.0.2:80 comes and goes"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "web at 10.0.0.2:80 is flapping"), 1u) << err_;
   EXPECT_EQ(CountOf(err_, feed_.to + ": "), 7u) << err_;
   EXPECT_EQ(Servers().size(), 2u);
 }
@@ -375,7 +380,7 @@ TEST_F(HaproxyFeedTest, AHaproxyThatRestartsGetsTheListAgain) {
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
   feed_.to.clear();
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf(err_, "cannot talk to HAProxy"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "cannot communicate with HAProxy"), 1u) << err_;
   for (int restart = 0; restart < 2; ++restart) {
     std::filesystem::remove(feed_.haproxy_socket);
     FakeHaproxy haproxy(feed_.haproxy_socket, "web", 1);
@@ -396,7 +401,7 @@ TEST_F(HaproxyFeedTest, WithoutAFreeServerItIsReloaded) {
   FakeHaproxy haproxy(feed_.haproxy_socket, "web", 1);
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf(err_, "HAProxy has no server left for 1 instance of web"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "HAProxy has no free server slot for 1 instance of web"), 1u) << err_;
   EXPECT_EQ(process_.runs.size(), 1u);
 }
 
@@ -405,7 +410,7 @@ TEST_F(HaproxyFeedTest, ReportsWhatHaproxyRefuses) {
   haproxy.Refuse("Permission denied");
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf(err_, "HAProxy refused 'set server web/web1 addr 10.0.0.1 port 80'"), 1u)
+  EXPECT_EQ(CountOf(err_, "HAProxy rejected 'set server web/web1 addr 10.0.0.1 port 80'"), 1u)
       << err_;
   EXPECT_EQ(CountOf(err_, "  Permission denied\n"), 1u) << err_;
   feed_.service = "shop";

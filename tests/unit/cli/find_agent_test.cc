@@ -150,10 +150,10 @@ TEST_F(FindAgentTest, AClosedSocketNamesItsGroup) {
   const std::string name = owner->gr_name;
   const bool is_outsider = geteuid() == 0;
   const std::string found = FailAsOrdinaryUser();
-  EXPECT_TRUE(found.starts_with("6 error: not permitted to talk to the agent\n")) << found;
+  EXPECT_TRUE(found.starts_with("6 error: not permitted to connect to the agent\n")) << found;
   EXPECT_NE(found.find("try: the same command with sudo\n  to avoid sudo: "), std::string::npos)
       << found;
-  EXPECT_NE(found.find("the agent's socket " + path + " is open to "), std::string::npos) << found;
+  EXPECT_NE(found.find(" can access the agent's socket " + path), std::string::npos) << found;
   const char* const join =
       access("/etc/adduser.conf", F_OK) == 0 ? "sudo adduser nobody " : "sudo usermod -aG ";
   EXPECT_NE(found.find((is_outsider ? join : "newgrp ") + name), std::string::npos) << found;
@@ -172,9 +172,12 @@ TEST_F(FindAgentTest, AClosedConfigFileNeedsSudoButNotForAnAgent) {
     });
   };
   const std::string shown = parse({"config", "show", "--config", path});
-  EXPECT_TRUE(shown.ends_with("try: sudo muster config show --config " + path + "\n")) << shown;
+  EXPECT_TRUE(
+      shown.ends_with("try: sudo muster config show --config " + path +
+                      "\n  manual: /usr/share/doc/muster/manual/errors.md#file_forbidden\n"))
+      << shown;
   const std::string started = parse({"agent", "--config", path});
-  EXPECT_NE(started.find("try: let the user "), std::string::npos) << started;
+  EXPECT_NE(started.find("try: give the user "), std::string::npos) << started;
 }
 
 // An agent that was started without --socket-group.
@@ -183,8 +186,9 @@ TEST_F(FindAgentTest, AClosedFolderSaysThatAnAgentMayRunThere) {
   Socket(service_bases_[0], true);
   ASSERT_EQ(chmod(service_bases_[0].c_str(), 0), 0);
   const std::string found = FailAsOrdinaryUser();
-  EXPECT_EQ(found.find("6 error: not permitted to talk to the agent\n"), 0u) << found;
-  EXPECT_NE(found.find("an agent may run in " + service_bases_[0] + ", which is open to the user "),
+  EXPECT_EQ(found.find("6 error: not permitted to connect to the agent\n"), 0u) << found;
+  EXPECT_NE(found.find("\n  only the user "), std::string::npos) << found;
+  EXPECT_NE(found.find("the directory " + service_bases_[0] + ", where an agent may be running"),
             std::string::npos)
       << found;
   EXPECT_NE(found.find("restart that agent with --socket-group muster"), std::string::npos)
@@ -222,7 +226,7 @@ TEST_F(FindAgentTest, SeveralAreListed) {
   const Result<std::string> result = Find();
   ASSERT_FALSE(result.ok());
   EXPECT_EQ(result.failure().exit, ExitCode::kUsage);
-  EXPECT_EQ(result.failure().what, "2 agents run on this host");
+  EXPECT_EQ(result.failure().what, "2 agents are running on this host");
   EXPECT_EQ(result.failure().fact, first + ", " + second);
   EXPECT_NE(result.failure().remedy.find("--agent " + first), std::string::npos);
 }

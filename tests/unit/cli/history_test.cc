@@ -22,8 +22,8 @@ class HistoryTest : public CommandTest {
 TEST_F(HistoryTest, ALineForEachIncident) {
   EXPECT_EQ(OutputOf("history"),
             "TIME                  LASTED  NOTICED BY  WHAT HAPPENED\n"
-            "2026-11-20T11:58:00Z  41s     n3          web-\\x1b2 failed: its agent is gone, or a "
-            "firewall rejects its port: connections are refused\n");
+            "2026-11-20T11:58:00Z  41s     n3          web-\\x1b2 failed: connections are refused: "
+            "its agent is not running, or a firewall rejects them\n");
   EXPECT_EQ(Run("history --no-headers"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with("2026-11-20T11:58:00Z"));
 }
@@ -39,7 +39,7 @@ TEST_F(HistoryTest, OptionsAreAskedFor) {
   agent_.On("GET /v1/history?name=db-2&since=1h&until=5m", "[]\n");
   agent_.On("GET /v1/members/db-2", "{}");
   EXPECT_EQ(OutputOf("history db-2 --since 1h --until 5m"), "");
-  EXPECT_EQ(err_, "nothing happened in this period\n");
+  EXPECT_EQ(err_, "no incidents in this period\n");
 }
 
 TEST_F(HistoryTest, AnUnknownNameIsExitCodeThree) {

@@ -69,8 +69,8 @@ TEST_F(Incidents, ACrashFromTheFirstSignToTheReturn) {
   Fail(4, "db-2", "process gone");
   At(41, "member.returned", "db-2");
   EXPECT_EQ(Found(),
-            "0+41: db-2 failed (its agent is gone, or a firewall rejects its port: connections are "
-            "refused) by "
+            "0+41: db-2 failed (connections are refused: its agent is not running, or a firewall "
+            "rejects them) by "
             "web-1\n");
 }
 
@@ -80,27 +80,28 @@ TEST_F(Incidents, MembersThatFallTogetherShareALine) {
   Fail(3, "e", "process frozen");
   At(10, "member.returned", "a");
   At(11, "member.returned", "c");
-  const std::string unreachable = " (the host is down, or cut off from the network";
+  const std::string unreachable = " (the host is down or unreachable";
   const std::string frozen =
-      "3+...: e failed (its agent is frozen, or a proxy hides that the host is down: connections "
-      "are accepted, but nobody answers) by "
+      "3+...: e failed (connections are accepted but get no response: its agent is frozen, or the "
+      "host is down behind a proxy) by "
       "web-1\n";
   EXPECT_EQ(Found(),
             "0+...: a b c d failed together [ b d ]" + unreachable + ") by web-1\n" + frozen);
   At(20, "member.returned", "b");
   At(25, "member.returned", "d");
-  EXPECT_EQ(Found(6), "0+25: a b c d failed together" + unreachable +
-                          "; this agent was probably on the smaller side of a split network) by "
-                          "web-1\n" +
-                          frozen);
+  EXPECT_EQ(Found(6),
+            "0+25: a b c d failed together" + unreachable +
+                "; this agent was probably on the smaller side of a network partition) by "
+                "web-1\n" +
+                frozen);
 }
 
 TEST_F(Incidents, AShortSilenceIsNoFailure) {
   At(0, "member.suspected", "a");
   At(3, "member.refuted", "a");
-  EXPECT_EQ(Found(), "0+3: a did not answer, but came back in time (not reported as failed)\n");
+  EXPECT_EQ(Found(), "0+3: a did not respond, but recovered in time (not reported as failed)\n");
   At(9, "member.suspected", "b");
-  EXPECT_NE(Found().find("9+...: b does not answer"), std::string::npos) << Found();
+  EXPECT_NE(Found().find("9+...: b is not responding"), std::string::npos) << Found();
 }
 
 TEST_F(Incidents, WhatACutOffAgentShowsIsOneIncident) {
@@ -113,8 +114,8 @@ TEST_F(Incidents, WhatACutOffAgentShowsIsOneIncident) {
   At(30, "self.isolated", "n1").isolated = false;
   for (const char* name : {"a", "b"}) At(31, "member.returned", name);
   EXPECT_EQ(Found(),
-            "0+30: n1 (this agent) was cut off (it heard no other member, so it showed all of them "
-            "as failed)\n");
+            "0+30: n1 (this agent) was isolated (it received nothing from the other members, so it "
+            "showed all of them as failed)\n");
 }
 
 TEST_F(Incidents, NothingIsKnownWhileTheAgentDoesNotRun) {
@@ -126,9 +127,9 @@ TEST_F(Incidents, NothingIsKnownWhileTheAgentDoesNotRun) {
   At(61, "member.joined", "b");
   At(200, "member.joined", "c");
   EXPECT_EQ(Found(),
-            "0+?: a failed (its agent is gone, or a firewall rejects its port: connections are "
-            "refused) by web-1\n"
-            "10+50: n1 (this agent) did not run (the host restarted)\n"
+            "0+?: a failed (connections are refused: its agent is not running, or a firewall "
+            "rejects them) by web-1\n"
+            "10+50: n1 (this agent) was not running (the host restarted)\n"
             "200: c joined\n");
 }
 
@@ -141,8 +142,8 @@ TEST_F(Incidents, AStopHasItsReason) {
   paused.reason = "the host was suspended";
   paused.last_ran = api::FormatTime((kStart + 90) * 1'000'000);
   EXPECT_EQ(Found(),
-            "0+60: n1 (this agent) did not run (it left the cluster)\n"
-            "90+10: n1 (this agent) stood still (the host was suspended)\n");
+            "0+60: n1 (this agent) was not running (it left the cluster)\n"
+            "90+10: n1 (this agent) was paused (the host was suspended)\n");
 }
 
 TEST_F(Incidents, AProgramThatEndsWhileItsMemberIsWell) {
@@ -157,7 +158,7 @@ TEST_F(Incidents, AProgramThatEndsWhileItsMemberIsWell) {
 
 TEST_F(Incidents, AProgramThatIsStoppedOnPurpose) {
   ServiceAt(0, "draining", "up", "a");
-  EXPECT_EQ(Found(), "0+...: web:80 on a wants no new clients (it drains)\n");
+  EXPECT_EQ(Found(), "0+...: web:80 on a is draining\n");
   ServiceAt(5, "down", "draining", "a", "exit code 0");
   ServiceAt(20, "up", "down", "a");
   ServiceAt(30, "draining", "up", "a");
@@ -165,7 +166,7 @@ TEST_F(Incidents, AProgramThatIsStoppedOnPurpose) {
   ServiceAt(50, "down", "up", "a", "it was removed");
   EXPECT_EQ(Found(),
             "5: web:80 on a stopped (exit code 0)\n"
-            "30+10: web:80 on a wanted no new clients (it was draining)\n"
+            "30+10: web:80 on a was draining\n"
             "50: web:80 on a stopped (it was removed)\n");
 }
 
@@ -182,8 +183,8 @@ TEST_F(Incidents, TheServicesOfAMemberThatFailsAddNothing) {
   At(20, "member.returned", "a");
   ServiceAt(20, "up", "down", "a");
   EXPECT_EQ(Found(),
-            "9+11: a failed (its agent is gone, or a firewall rejects its port: connections are "
-            "refused) by "
+            "9+11: a failed (connections are refused: its agent is not running, or a firewall "
+            "rejects them) by "
             "web-1\n");
 }
 
@@ -205,8 +206,8 @@ TEST_F(Incidents, OtherChangesOfMembers) {
   At(5, "member.reaped", "a");
   At(6, "conflict", "d").reason = "several live members are called 'd'";
   const std::string found = Found();
-  for (const char* line : {"1: a left (on purpose)\n",
-                           "2: b was marked as left (somebody used 'muster force-leave')\n",
+  for (const char* line : {"1: a left (graceful shutdown)\n",
+                           "2: b was marked as left (removed with 'muster force-leave')\n",
                            "3: c restarted (", "4: c changed (", "5: a was removed from the list (",
                            "6: d has a conflict (several live members are called 'd')\n"}) {
     EXPECT_NE(found.find(line), std::string::npos) << line << "\n" << found;
@@ -226,7 +227,7 @@ TEST_F(Incidents, AMemberJoinsOnceUntilItLeaves) {
   for (const int second : {0, 100, 200}) At(second, "member.joined", "a");
   At(300, "member.left", "a").reason = "left by itself";
   At(400, "member.joined", "a");
-  EXPECT_EQ(Found(), "0: a joined\n300+100: a left (on purpose)\n400: a joined\n");
+  EXPECT_EQ(Found(), "0: a joined\n300+100: a left (graceful shutdown)\n400: a joined\n");
 }
 
 TEST_F(Incidents, WhatHampersTheAgent) {
@@ -238,7 +239,7 @@ TEST_F(Incidents, WhatHampersTheAgent) {
   At(60, "history.lost").reason = "3 events are missing here: the file was damaged";
   At(70, "self.health", "n1").health = 2;
   EXPECT_EQ(Found(),
-            "0+5: Some members had another list of members\n"
+            "0+5: Some members had a different member list\n"
             "10+30: The datastore failed (no answer)\n"
             "50:  (the clock of the host was set 1h00m back)\n"
             "60:  (3 events are missing here: the file was damaged)\n");

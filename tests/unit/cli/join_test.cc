@@ -66,7 +66,7 @@ TEST_F(JoinTest, TheRemedyFitsAnAgentThatRuns) {
     return err_;
   };
   EXPECT_TRUE(HasPart(refused("x:1: " + seal::KeyMismatch({}, 1).Line()),
-                      "then: muster join x:1 --key-file FILE\n"));
+                      "then run: muster join x:1 --key-file FILE\n"));
   EXPECT_TRUE(HasPart(refused("x:1: this is the agent's own address"), "try: name another host"));
 }
 

@@ -25,9 +25,9 @@ TEST_F(KeysTest, TheListShowsWhatEachMemberSendsWith) {
   agent_.On("GET /v1/keys", Keys("", {MemberKeysJson("web-1"), kFailedMember}));
   EXPECT_EQ(OutputOf("keys list"),
             "MEMBER  SENDS WITH  KEYS\n"
-            "db-2    -           no answer (failed)\n"
+            "db-2    -           no response (failed)\n"
             "web-1   5e6f7a8b    5e6f7a8b 1a2b3c4d\n"
-            "1 of 2 members answered\n");
+            "1 of 2 members responded\n");
 }
 
 TEST_F(KeysTest, ARotationPrintsEachGateAsItPasses) {
@@ -37,8 +37,8 @@ TEST_F(KeysTest, ARotationPrintsEachGateAsItPasses) {
   }
   EXPECT_EQ(OutputOf("keys rotate"),
             "1 of 3: all members have the key 5e6f7a8b\n"
-            "2 of 3: all members send with the key 5e6f7a8b\n"
-            "3 of 3: no member needs another key; the old ones are removed\n");
+            "2 of 3: all members encrypt with the key 5e6f7a8b\n"
+            "3 of 3: no member needs another key; the old keys have been removed\n");
   ASSERT_EQ(agent_.requests().size(), 3u);
   EXPECT_EQ(agent_.requests()[0], R"(POST /v1/keys {"action":"rotate"})");
   EXPECT_EQ(agent_.requests()[1], R"(POST /v1/keys {"action":"rotate","key":"5e6f7a8b"})");
@@ -59,7 +59,7 @@ TEST_F(KeysTest, AForcedRotationNamesTheMembersThatItCutsOff) {
             Keys(R"("key":"5e6f7a8b","gates":3,)", {MemberKeysJson("web-1"), kFailedMember}));
   EXPECT_EQ(Run("keys rotate --force"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests()[0], R"(POST /v1/keys {"action":"rotate","force":true})");
-  EXPECT_EQ(err_, "cut off until they get the key file of another member: db-2\n");
+  EXPECT_EQ(err_, "these members are locked out until they get another member's key file: db-2\n");
 }
 
 TEST_F(KeysTest, ARotationThatNeverEndsStops) {

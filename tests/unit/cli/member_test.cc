@@ -70,7 +70,7 @@ TEST_F(MemberByAddressTest, EachFormFindsItsMember) {
 
 TEST_F(MemberByAddressTest, OtherCommandsTakeItToo) {
   agent_.On("POST /v1/members/six/ping", R"({"answered":true,"rtt_ms":0.4,"tried":[]})");
-  EXPECT_EQ(OutputOf("ping fd00::6"), "six answered in 0.4ms\n");
+  EXPECT_EQ(OutputOf("ping fd00::6"), "six responded in 0.4ms\n");
   agent_.On("GET /v1/members/b/why", R"({"name":"b","cause":"b failed"})");
   EXPECT_EQ(OutputOf("why 10.0.0.2:7947"), "b failed\n");
   agent_.On("GET /v1/services?member=new", R"({"services":[]})");
@@ -86,7 +86,8 @@ TEST_F(MemberByAddressTest, SeveralMembersAtOneIpAreAChoice) {
   EXPECT_EQ(err_,
             "error: 2 members are at 10.0.0.2\n"
             "  name one of them: a (10.0.0.2:7946, alive), b (10.0.0.2:7947, failed)\n"
-            "  try: muster ping a\n");
+            "  try: muster ping a\n" +
+                LinkOf("ambiguous_member"));
 }
 
 TEST_F(MemberByAddressTest, AnUnknownAddressIsNamed) {

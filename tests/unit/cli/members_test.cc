@@ -132,8 +132,8 @@ TEST_F(MembersTest, ExpectComparesRows) {
   EXPECT_EQ(Run("members --expect=3"), ExitCode::kOk);
   EXPECT_EQ(Run("members --expect=4"), ExitCode::kNoMatch);
   EXPECT_EQ(err_,
-            "note: only 2 of them are up; to count as 'muster wait' does, add --status "
-            "alive,suspect\n"
+            "note: this count includes members that are not up (2 up); to count as 'muster wait' "
+            "does, add --status alive,suspect\n"
             "error: expected 4 members, found 3\n"
             "  try: muster wait --for 'count>=4' --timeout 30s\n");
   agent_.On("GET /v1/members?name=x", MembersJson(17, {}));
@@ -197,7 +197,7 @@ TEST_F(MembersTest, WaitAgreeTimesOutAndNamesThePeersThatDiffer) {
   EXPECT_EQ(err_,
             "error: the peers did not agree within 1s\n"
             "  1 of 2 peers agree; these do not: n2\n"
-            "  try: wait longer, or look at 'muster status'\n");
+            "  try: wait longer, or check 'muster status'\n");
 }
 
 TEST_F(MembersTest, AnAgentThatIsJoiningDoesNotAgree) {
@@ -282,7 +282,7 @@ TEST_F(WatchTest, ANarrowScreenHasOneLineForEachMemberAndANote) {
   const std::string first = out_.substr(0, out_.find("\x1b[J"));
   EXPECT_EQ(CountOf(first, "\n"), 6u) << first;
   EXPECT_TRUE(HasPart(first, "\nweb-1 *  alive "));
-  EXPECT_TRUE(HasPart(first, "\nCut to fit the window; -o wide without --watch shows all."));
+  EXPECT_TRUE(HasPart(first, "\nTruncated to fit; -o wide without --watch shows all."));
 }
 
 TEST_F(WatchTest, JsonLinesAreTheMembersThatChanged) {

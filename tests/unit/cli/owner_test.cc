@@ -23,7 +23,7 @@ using OwnerTest = CommandTest;
 TEST_F(OwnerTest, PrintsOnlyTheOwner) {
   agent_.On(kOwner, OwnerBody(4, 720'000));
   EXPECT_EQ(OutputOf("owner user:7"), "web-2\n");
-  EXPECT_EQ(err_, "4 of 4 peers agree; the 3 candidates have not changed for 12m\n");
+  EXPECT_EQ(err_, "4 of 4 peers agree; 3 candidates, unchanged for 12m\n");
   EXPECT_EQ(OutputOf("owner user:7 -o json"), OwnerBody(4, 720'000) + "\n");
 }
 
@@ -38,7 +38,7 @@ TEST_F(OwnerTest, NobodyIsAFailure) {
   agent_.On(kOwner, R"({"key":"user:7","member":null,"address":null,"candidates":0})");
   EXPECT_EQ(Run("owner user:7"), ExitCode::kNoMatch);
   EXPECT_EQ(out_, "");
-  EXPECT_TRUE(HasPart(err_, "nobody can own 'user:7'"));
+  EXPECT_TRUE(HasPart(err_, "there is no owner for 'user:7'"));
 }
 
 TEST_F(OwnerTest, WaitsUntilTheCandidatesSettle) {
@@ -60,7 +60,7 @@ TEST_F(OwnerTest, TheAgentDecidesWhetherThePeersAgree) {
   agent_.On(kOwner, OwnerBody(4, 60'000));
   for (const char* command : {"owner user:7 --settled=5s", "wait --for agree"}) {
     EXPECT_EQ(Run(command), ExitCode::kTimedOut) << command;
-    EXPECT_TRUE(HasPart(err_, "still fetching the lists")) << command;
+    EXPECT_TRUE(HasPart(err_, "still synchronizing")) << command;
   }
 }
 

@@ -19,10 +19,10 @@ class PageTest : public CommandTest {
 TEST_F(PageTest, ASocketIsReachedThroughSsh) {
   Answer({"unix:/var/lib/muster/agent.sock"});
   EXPECT_EQ(out_, "ssh -N -L 8080:/run/a.sock.read-only ann@10.0.1.11\n");
-  EXPECT_EQ(
-      err_,
-      "Run this where your browser is, and open http://localhost:8080/\n"
-      "Every user of that computer can then read members, tags and events, but change nothing.\n");
+  EXPECT_EQ(err_,
+            "Run this command on the computer with your browser, then open http://localhost:8080/\n"
+            "Every user of that computer can then read members, tags and events, but cannot change "
+            "anything.\n");
 }
 
 TEST_F(PageTest, TcpHasAnAddress) {

@@ -11,14 +11,14 @@ using PingTest = CommandTest;
 
 TEST_F(PingTest, PrintsTheRoundTrip) {
   agent_.On(kRequest, R"({"answered":true,"rtt_ms":0.412,"tried":[]})");
-  EXPECT_EQ(OutputOf("ping web-2"), "web-2 answered in 0.4ms\n");
+  EXPECT_EQ(OutputOf("ping web-2"), "web-2 responded in 0.4ms\n");
   EXPECT_EQ(err_, "");
 }
 
 TEST_F(PingTest, NamesThePathsThatBroughtNoAnswer) {
   agent_.On(kRequest, kSilent);
   EXPECT_EQ(Run("ping web-2"), ExitCode::kNoMatch);
-  EXPECT_EQ(out_, "web-2 does not answer\n  udp: no answer\n  tcp: refused\n");
+  EXPECT_EQ(out_, "web-2 did not respond\n  udp: no answer\n  tcp: refused\n");
 }
 
 TEST_F(PingTest, SeveralProbesGetASummary) {
@@ -26,7 +26,7 @@ TEST_F(PingTest, SeveralProbesGetASummary) {
   agent_.On(kRequest, kSilent);
   agent_.On(kRequest, R"({"answered":true,"rtt_ms":0.3,"tried":[]})");
   EXPECT_EQ(Run("ping web-2 --count=3"), ExitCode::kNoMatch);
-  EXPECT_EQ(err_, "2 of 3 answered, in 0.3ms to 0.9ms\n");
+  EXPECT_EQ(err_, "2 of 3 probes succeeded, in 0.3ms to 0.9ms\n");
   EXPECT_EQ(agent_.requests().size(), 3u);
 }
 

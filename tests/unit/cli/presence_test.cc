@@ -34,10 +34,10 @@ TEST_F(PresenceListTest, ATableAndHowTheStoreIs) {
             "NAME       ADDRESS         AGE  EXPIRES  STATUS   TAGS\n"
             "web-1 *    10.0.1.11:7946  20s  59m      alive    role=web\n"
             "web-\\x1b9  10.0.1.19:7946  40m  20m      unknown\n"
-            "2 rows in redis://10.0.0.9:6379/0: ok for 12m     * this agent\n");
+            "2 records in redis://10.0.0.9:6379/0: ok for 12m     * this agent\n");
   EXPECT_EQ(Run("presence list --no-headers"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with("web-1 *")) << out_;
-  EXPECT_EQ(out_.find(" rows in "), std::string::npos) << out_;
+  EXPECT_EQ(out_.find(" records in "), std::string::npos) << out_;
 }
 
 TEST_F(PresenceListTest, WideSaysWhoWroteTheRow) {
@@ -60,13 +60,13 @@ TEST_F(PresenceListTest, OtherFormats) {
 
 TEST_F(PresenceListTest, AnEmptyStoreIsNoMistake) {
   agent_.On("GET /v1/presence", PresenceOf({}));
-  EXPECT_EQ(OutputOf("presence list"), "0 rows in redis://10.0.0.9:6379/0: ok for 12m\n");
+  EXPECT_EQ(OutputOf("presence list"), "0 records in redis://10.0.0.9:6379/0: ok for 12m\n");
 }
 
 TEST_F(PresenceListTest, WhatIsNoListIsAFailure) {
   agent_.On("GET /v1/presence", R"({"rows":7})");
   EXPECT_EQ(Run("presence list"), ExitCode::kError);
-  EXPECT_TRUE(HasPart(err_, "cannot read the answer"));
+  EXPECT_TRUE(HasPart(err_, "cannot parse the response"));
 }
 
 using PresencePurgeTest = CommandTest;
@@ -74,10 +74,10 @@ using PresencePurgeTest = CommandTest;
 TEST_F(PresencePurgeTest, SaysWhatWasRemoved) {
   const std::string one = R"({"removed":1,"rows":[{"name":"web-9","status":"unknown"}]})";
   agent_.On("DELETE /v1/presence/web-9", one);
-  EXPECT_EQ(OutputOf("presence purge web-9"), "web-9: row removed\n");
+  EXPECT_EQ(OutputOf("presence purge web-9"), "web-9: 1 record removed\n");
   EXPECT_EQ(err_, "");
   agent_.On("DELETE /v1/presence/web%2F8", R"({"removed":2,"rows":[]})");
-  EXPECT_EQ(OutputOf("presence purge web/8"), "web/8: 2 rows removed\n");
+  EXPECT_EQ(OutputOf("presence purge web/8"), "web/8: 2 records removed\n");
   EXPECT_EQ(OutputOf("presence purge web-9 -o json"), one + "\n");
   EXPECT_EQ(OutputOf("presence purge web-9 -o name"), "web-9\n");
 }
@@ -85,8 +85,8 @@ TEST_F(PresencePurgeTest, SaysWhatWasRemoved) {
 TEST_F(PresencePurgeTest, ALiveHostComesBackAndThatIsSaid) {
   agent_.On("DELETE /v1/presence/web-1",
             R"({"removed":1,"rows":[{"name":"web-1","status":"alive"}]})");
-  EXPECT_EQ(OutputOf("presence purge web-1"), "web-1: row removed\n");
-  EXPECT_EQ(err_, "web-1 is alive: its agent writes the row again within 30 s\n");
+  EXPECT_EQ(OutputOf("presence purge web-1"), "web-1: 1 record removed\n");
+  EXPECT_EQ(err_, "web-1 is alive, so its agent will recreate the record within 30 s\n");
 }
 
 TEST(StoreState, WhatIsUnknownIsLeftOut) {

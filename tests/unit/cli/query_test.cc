@@ -74,10 +74,10 @@ class QueryTest : public AskingTest {
 TEST_F(QueryTest, TheLargestGroupComesFirst) {
   Script({Answered("web-3", "1.3\n"), Answered("web-10", "1.4\n"), Answered("web-2", "1.4")});
   EXPECT_EQ(OutputOf("query v"),
-            "COUNT  MEMBERS        RESULT    ANSWER\n"
+            "COUNT  MEMBERS        RESULT    RESPONSE\n"
             "2      web-2, web-10  answered  1.4\n"
             "1      web-3          answered  1.3\n"
-            "3 members in 2.5ms: 3 answered; 2 different answers\n");
+            "3 members in 2.5ms: 3 answered; 2 different responses\n");
   EXPECT_EQ(err_, "");
   EXPECT_EQ(agent_.requests(), (Words{"GET /v1/status", R"(BODY {"name":"v","timeout":"5000ms"})",
                                       "STREAM /v1/queries?stream=1"}));
@@ -128,8 +128,8 @@ TEST_F(QueryTest, EachMemberIsAccountedFor) {
             "1  e  gone             (why)\n"
             "1  f  dropped          (why)\n"
             "1  g  later            (why)\n");
-  for (const char* part : {"error: 6 of 7 members did not answer\n", "later: g", "muster why e",
-                           "too_old: upgrade", "dropped: ask fewer", "the log on b"}) {
+  for (const char* part : {"error: 6 of 7 members did not respond\n", "later: g", "muster why e",
+                           "too_old: upgrade", "dropped: query fewer", "the log on b"}) {
     EXPECT_TRUE(HasPart(err_, part));
   }
 }
@@ -157,10 +157,10 @@ TEST_F(QueryTest, TheOddHostStandsOutAmongTenThousand) {
   }
   Script(results);
   EXPECT_EQ(OutputOf("query v"),
-            "COUNT  MEMBERS                   RESULT    ANSWER\n"
+            "COUNT  MEMBERS                   RESULT    RESPONSE\n"
             "9999   n1, n2, n3 and 9996 more  answered  new\n"
             "1      n77                       answered  old\n"
-            "10000 members in 2.5ms: 10000 answered; 2 different answers\n"
+            "10000 members in 2.5ms: 10000 answered; 2 different responses\n"
             "Shortened; -o wide shows all names and lines.\n");
   EXPECT_TRUE(HasPart(OutputOf("query v -o wide"), "n9999, n10000\n  | new\n\n1 answered: n77\n"));
 }
@@ -176,7 +176,7 @@ TEST_F(QueryTest, ALongAnswerIsShownWhereItDiffers) {
   EXPECT_TRUE(out_.starts_with("2 answered: a, b\n  | line 1\n")) << out_;
   EXPECT_TRUE(HasPart(out_,
                       "  | line 10\n  (90 more lines)\n\n"
-                      "1 answered: c\n  (55 lines as in the first answer)\n"
+                      "1 answered: c\n  (55 lines as in the first response)\n"
                       "  | line 56\n  | LINE 57\n"));
   EXPECT_TRUE(HasPart(out_, "-o wide shows all"));
   EXPECT_EQ(CountOf(OutputOf("query v -o wide"), "  | "), 200u);
@@ -203,7 +203,7 @@ TEST_F(QueryTest, OddAnswersStayTextAndNeverLookTheSame) {
             "1  d  answered  caf\\xe9 au lait\n"
             "1  e  answered  a       b\n"
             "1  f  answered  a       b (differs at byte 4)\n");
-  EXPECT_TRUE(HasPart(OutputOf("query v"), "-o jsonl has all bytes"));
+  EXPECT_TRUE(HasPart(OutputOf("query v"), "-o jsonl prints binary responses in full"));
 }
 
 TEST_F(QueryTest, AStreamWithoutItsEndIsAnError) {
@@ -212,7 +212,7 @@ TEST_F(QueryTest, AStreamWithoutItsEndIsAnError) {
     agent_.On("STREAM /v1/queries", Reply{.body = first, .error = error});
     const ExitCode exit = Run("query v");
     EXPECT_TRUE(HasPart(out_, "answered  ok\nIncomplete; so far: 1 answered\n"));
-    EXPECT_TRUE(HasPart(err_, "only 1 result had come"));
+    EXPECT_TRUE(HasPart(err_, "received only 1 result"));
     return exit;
   };
   EXPECT_EQ(then(absl::OkStatus()), ExitCode::kUnreachable);
@@ -271,7 +271,7 @@ TEST_F(StatusOfAllTest, AMemberThatWasNotUpHasARowButIsNoError) {
             "b     alive   0.10.0   3s ago   no     2       0/1       500 B   10 B  isolated\n"
             "a     failed  0.9.0    -        -      -       -         -       -\n"
             "3 members: 2 answered, 1 ready     * this agent\n"
-            "Sums without a: 2 of 3 services up; traffic out 2.5 kB, in 30 B\n");
+            "Totals without a: 2 of 3 services up; traffic out 2.5 kB, in 30 B\n");
   EXPECT_EQ(agent_.requests(), (Words{"GET /v1/status", "GET /v1/status/all?timeout=5000ms"}));
   EXPECT_EQ(OutputOf("status --all -o name"), "a\nb\nc\n");
   EXPECT_EQ(CountOf(OutputOf("status --all -o jsonl"), "}\n"), 3u);
@@ -281,10 +281,10 @@ TEST_F(StatusOfAllTest, AMemberThatIsUpMustAnswer) {
   Script(R"("asked":3)", R"(,{"name":"d","status":"alive","result":"too_old"})");
   Script(R"("asked":3,"timed_out":true)", R"(,{"name":"d","status":"suspect","result":"silent"})");
   EXPECT_EQ(Run("status --all"), ExitCode::kError);
-  EXPECT_TRUE(HasPart(err_, "1 of 3 members did not answer\n  too_old: d\n"));
+  EXPECT_TRUE(HasPart(err_, "1 of 3 members did not respond\n  too_old: d\n"));
   EXPECT_EQ(Run("status --all"), ExitCode::kTimedOut);
   EXPECT_TRUE(HasPart(out_, " silent "));
-  EXPECT_TRUE(HasPart(out_, "Sums without a, d: "));
+  EXPECT_TRUE(HasPart(out_, "Totals without a, d: "));
 }
 
 }  // namespace

@@ -12,20 +12,19 @@ constexpr char kMissing[] =
 
 TEST_F(ReachabilityTest, AllAnswer) {
   agent_.On("POST /v1/reachability", R"({"asked":4,"answered":4,"missing":[]})");
-  EXPECT_EQ(OutputOf("reachability"), "4 of 4 live members answered\n");
+  EXPECT_EQ(OutputOf("reachability"), "4 of 4 live members responded\n");
 }
 
 TEST_F(ReachabilityTest, NamesTheSilentOnesWithAdvice) {
   agent_.On("POST /v1/reachability", kMissing);
   EXPECT_EQ(Run("reachability"), ExitCode::kNoMatch);
-  EXPECT_TRUE(
-      out_.starts_with("NO ANSWER  STATUS   ADDRESS         ADVICE\n"
-                       "n3         alive    10.0.0.3:7946   others still reach it: "
-                       "check the firewall"))
+  EXPECT_TRUE(out_.starts_with(
+      "NO RESPONSE  STATUS   ADDRESS         ADVICE\n"
+      "n3           alive    10.0.0.3:7946   other members can reach it; check the firewall"))
       << out_;
   EXPECT_TRUE(
-      HasPart(out_, "\nn4         suspect  10.0.0.44:7946  check that its agent is running"));
-  EXPECT_TRUE(out_.ends_with("\n2 of 4 live members answered\n")) << out_;
+      HasPart(out_, "\nn4           suspect  10.0.0.44:7946  check that its agent is running"));
+  EXPECT_TRUE(out_.ends_with("\n2 of 4 live members responded\n")) << out_;
 }
 
 TEST_F(ReachabilityTest, NamesBrokenLinks) {
@@ -34,10 +33,10 @@ TEST_F(ReachabilityTest, NamesBrokenLinks) {
             R"({"name":"n3","id":"33","address":"10.0.0.3:7946","status":"alive"}]})");
   EXPECT_EQ(Run("reachability"), ExitCode::kNoMatch);
   EXPECT_EQ(out_,
-            "NO DIRECT ANSWER  STATUS  ADDRESS        ADVICE\n"
-            "n3                alive   10.0.0.3:7946  let UDP through between it and this agent, "
+            "NO DIRECT RESPONSE  STATUS  ADDRESS        ADVICE\n"
+            "n3                  alive   10.0.0.3:7946  allow UDP between it and this agent, "
             "in both directions\n"
-            "2 of 2 live members answered, 1 of them only through other members or over TCP\n");
+            "2 of 2 live members responded, 1 of them only through other members or over TCP\n");
 }
 
 TEST_F(ReachabilityTest, Formats) {

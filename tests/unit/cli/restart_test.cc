@@ -31,7 +31,7 @@ TEST_F(RestartTest, AsJsonItPrintsTheAnswer) {
 TEST_F(RestartTest, AnAgentThatStillRunsTheOldProgramIsAnError) {
   EXPECT_EQ(Run("restart"), ExitCode::kError);
   EXPECT_EQ(out_, "");
-  EXPECT_TRUE(HasPart(err_, "could not start the new program"));
+  EXPECT_TRUE(HasPart(err_, "could not start the new binary"));
 }
 
 TEST_F(RestartTest, WithoutTheRightTheRemedyIsTheSameCommandWithSudo) {
@@ -39,7 +39,8 @@ TEST_F(RestartTest, WithoutTheRightTheRemedyIsTheSameCommandWithSudo) {
                                        "run this with sudo, or as the agent's user"));
   agent_.On("POST /v1/reload", Refusal(403, "this needs the right 'operate'", "use a token"));
   EXPECT_EQ(Run("reload -q"), ExitCode::kNotPermitted);
-  EXPECT_EQ(err_, "error: this needs the right 'operate'\n  try: sudo muster reload -q\n");
+  EXPECT_EQ(err_, "error: this needs the right 'operate'\n  try: sudo muster reload -q\n" +
+                      LinkOf("needs_sudo"));
   EXPECT_EQ(Run("reload"), ExitCode::kNotPermitted);
   EXPECT_TRUE(HasPart(err_, "try: use a token\n"));
 }
@@ -95,16 +96,22 @@ TEST_F(ChangedSettingsTest, AnAgentThatJoinsByItselfNeedsNoCommand) {
 }
 
 TEST_F(ChangedSettingsTest, AMistakeInTheSettingsLeads) {
-  EXPECT_EQ(
-      Refuse("exit code 2: error: unknown key 'clustr'; line 3; did you mean 'cluster'?; "
-             "try: muster agent --help"),
-      "error: unknown key 'clustr'\n  line 3; did you mean 'cluster'?\n"
-      "  try: muster agent --help\n  /usr/bin/muster did not start, so the old agent runs on\n");
+  EXPECT_EQ(Refuse("exit code 2: error: unknown key 'clustr'; line 3; did you mean 'cluster'?; "
+                   "try: muster agent --help"),
+            "error: unknown key 'clustr'\n  line 3; did you mean 'cluster'?\n"
+            "  try: muster agent --help\n  /usr/bin/muster did not start, so the old agent is "
+            "still running\n");
+}
+
+TEST_F(ChangedSettingsTest, TheLinkOfTheQuotedErrorIsNoPartOfItsRemedy) {
+  EXPECT_EQ(Refuse("exit code 2: error: bad; try: this; manual: /usr/share/errors.md#bad_key"),
+            "error: bad\n  try: this\n  /usr/bin/muster did not start, so the old agent is still "
+            "running\n");
 }
 
 TEST_F(ChangedSettingsTest, AMistakeNeedsNoFactAndNoRemedy) {
   EXPECT_EQ(Refuse("exit code 1: error: bad"),
-            "error: bad\n  /usr/bin/muster did not start, so the old agent runs on\n");
+            "error: bad\n  /usr/bin/muster did not start, so the old agent is still running\n");
 }
 
 TEST_F(ChangedSettingsTest, ABrokenProgramKeepsTheRemedyOfTheAgent) {

@@ -69,7 +69,7 @@ TEST_F(SendTest, TooMuchInputIsRefusedWithItsSize) {
       process_.input = std::string(size, 'x');
       EXPECT_EQ(Run("send a -" + flags), ExitCode::kError);
       EXPECT_TRUE(HasPart(err_, "the payload has " + std::to_string(size) + " bytes"));
-      EXPECT_TRUE(HasPart(err_, "at most " + std::to_string(max) + " are allowed"));
+      EXPECT_TRUE(HasPart(err_, "the limit is " + std::to_string(max) + " bytes"));
       EXPECT_TRUE(HasPart(err_, size == 65'537 ? "add --key KEY --retain" : "elsewhere"));
     }
     process_.input = std::string(max, 'x');
@@ -99,7 +99,7 @@ TEST_F(SendTest, ReceiptsInWords) {
             R"({"id":"0f:3-1","enough":true,"received":31,"expected":32,)"
             R"("missing":[{"name":"web-7","id":"07","address":null,"status":"suspect"}]})");
   EXPECT_EQ(OutputOf("send a --wait=90%"), "0f:3-1\n");
-  EXPECT_EQ(err_, "received by 31 of 32; not by: web-7 (suspect)\n");
+  EXPECT_EQ(err_, "received by 31 of 32; not confirmed by: web-7 (suspect)\n");
 }
 
 TEST_F(SendTest, TooFewReceiptsAreExitCodeFour) {
@@ -112,7 +112,7 @@ TEST_F(SendTest, TooFewReceiptsAreExitCodeFour) {
       R"({"id":"0f:3-1","enough":false,"received":1,"expected":26,"missing":[)" + missing + "]}");
   EXPECT_EQ(Run("send a --wait=all"), ExitCode::kTimedOut);
   EXPECT_EQ(out_, "0f:3-1\n") << "it was sent all the same";
-  EXPECT_TRUE(HasPart(err_, "error: received by 1 of 26; not by: 1f (unknown), "));
+  EXPECT_TRUE(HasPart(err_, "error: received by 1 of 26; not confirmed by: 1f (unknown), "));
   EXPECT_TRUE(HasPart(err_, " and 5 others\n"));
 }
 
@@ -161,7 +161,7 @@ TEST_F(SendTest, LinesThatFindNoRoomAreSentAgainAndAnErrorNamesItsLine) {
   EXPECT_EQ(agent_.requests().back(),
             std::string(kBatch) + R"( {"events":[{"name":"n","payload_base64":"/w=="}]})");
   EXPECT_EQ(out_, "s:1-1\ns:1-2\n");
-  EXPECT_TRUE(HasPart(err_, "line 3 and those after it were not sent"));
+  EXPECT_TRUE(HasPart(err_, "line 3 and later lines were not sent"));
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ TEST(SimCostTest, FitsMeasuredRuns) {
     EXPECT_NEAR(static_cast<double>(cost.bytes >> 20), run.mib, run.mib / 20);
   }
   EXPECT_EQ(SimCost::Of(PlanWith(10'000)).ToText(),
-            "about 18 min (18 min of it for the start) and 7.2 GiB of memory");
+            "about 18 min (18 min of it for startup) and 7.2 GiB of memory");
 }
 
 TEST(SimCostTest, TheRefusalNamesASizeThatFits) {

@@ -53,8 +53,8 @@ TEST(SimTest, TheTableSaysWhatWasAskedFor) {
   const Ran ran = Simulate(Small());
   EXPECT_EQ(ran.exit, ExitCode::kOk) << ran.talk;
   for (const char* const part :
-       {"16 members for 1m", "loss 1%", "Crashes         2", "First knew", "All knew",
-        "False failures  0", "Bytes ", "Packets ", "Converged ", "MEMBER", " crash "}) {
+       {"16 members for 1m", "loss 1%", "Crashes          2", "First detected", "Detected by all",
+        "False failures   0", "Bytes ", "Packets ", "Converged ", "MEMBER", " crash "}) {
     EXPECT_NE(ran.data.find(part), std::string::npos) << part << " in\n" << ran.data;
   }
 }
@@ -102,7 +102,7 @@ TEST(SimTest, BadValuesAreUsageErrorsThatNameThem) {
          o->members = 20'000;
          o->duration = Duration::Seconds(4000);
        },
-       "this run would take too long"},
+       "this simulation would take too long"},
   };
   for (const Case& c : cases) {
     SimOptions options = Small();
@@ -117,14 +117,17 @@ TEST(SimTest, BadValuesAreUsageErrorsThatNameThem) {
 
 TEST(SimTest, SaysItsCostBesideTheData) {
   const Ran ran = Simulate(Small(), Format::kJson);
-  EXPECT_TRUE(ran.talk.starts_with("this run takes about 1 s and ")) << ran.talk;
+  EXPECT_TRUE(ran.talk.starts_with("this simulation takes about 1 s and ")) << ran.talk;
   EXPECT_TRUE(api::ParseJson(ran.data).ok()) << ran.data;
 }
 
 TEST(SimTest, DoesNotBeginWhatDoesNotFitIntoMemory) {
   const Ran ran = Simulate(Small(), Format::kTable, nullptr, {1 << 20, "the limit", "raise it"});
   EXPECT_EQ(ran.exit, ExitCode::kError);
-  EXPECT_TRUE(ran.talk.ends_with("the limit allows 1 MiB\n  try: raise it\n")) << ran.talk;
+  EXPECT_TRUE(
+      ran.talk.ends_with("the limit allows 1 MiB\n  try: raise it\n  manual: "
+                         "/usr/share/doc/muster/manual/errors.md#simulation_too_large\n"))
+      << ran.talk;
   EXPECT_EQ(ran.data, "");
 }
 
@@ -195,7 +198,7 @@ TEST(SimTest, AnEventWithoutEffectIsTold) {
                                   "do = \"resume\"\nmembers = \"n4\"\n");
   const Ran ran = Simulate(options);
   EXPECT_EQ(ran.exit, ExitCode::kOk);
-  EXPECT_NE(ran.talk.find("without effect: 1.000s: n4"), std::string::npos) << ran.talk;
+  EXPECT_NE(ran.talk.find("event had no effect: 1.000s: n4"), std::string::npos) << ran.talk;
 }
 
 TEST(ExplainTest, EveryFigureComesWithItsFormula) {
@@ -204,8 +207,8 @@ TEST(ExplainTest, EveryFigureComesWithItsFormula) {
   const Ran ran = Explain(agent::Config(), options);
   EXPECT_EQ(ran.exit, ExitCode::kOk);
   for (const char* const part :
-       {"n = 500 members, profile lan, tolerance T = 4s", "a crash is known everywhere within",
-        "T + P + 2 x 500ms", "FIGURE", "a row is refreshed every", "TTL/10"}) {
+       {"n = 500 members, profile lan, tolerance T = 4s", "time until all members report a crash",
+        "T + P + 2 x 500ms", "FIGURE", "datastore record refresh interval", "TTL/10"}) {
     EXPECT_NE(ran.data.find(part), std::string::npos) << part << " in\n" << ran.data;
   }
   EXPECT_EQ(ran.data.find("warning"), std::string::npos);
@@ -237,7 +240,7 @@ TEST(ExplainTest, ContradictionsAreWarnedOf) {
   config.record_ttl = "60s";
   warns(config, {}, "raise --record-ttl to 5m");
   config.tolerance = "1m";
-  warns(config, {}, "less than two tolerances");
+  warns(config, {}, "less than twice the tolerance");
   config.datastore = "none";
   warns(config, {}, "no effect with --datastore none");
   agent::Config hasty;

@@ -38,7 +38,7 @@ TEST_F(StatusTest, ShowsTheSettingsOfDns) {
 
 TEST_F(StatusTest, ShowsCutAnswersOfDnsBesideTheResults) {
   agent_.On("GET /v1/status", R"({"name":"n1","dns":{"queries":{"found":7},"cut":2}})");
-  EXPECT_TRUE(HasPart(OutputOf("status"), "queries 7: found 7; cut 2 ("));
+  EXPECT_TRUE(HasPart(OutputOf("status"), "queries 7: found 7; truncated 2 ("));
 }
 
 TEST_F(StatusTest, ShowsTheAgentAndItsView) {
@@ -60,7 +60,7 @@ TEST_F(StatusTest, ShowsTheAgentAndItsView) {
             "Rejected   10: bad_magic 10\n"
             "Traffic    UDP out 120 packets, 15.3 kB; UDP in 118 packets, 999 B; "
             "TCP out 0 B, in 2.0 MB\n"
-            "Store      none\n");
+            "Datastore  none\n");
 }
 
 // kGood, with this datastore.
@@ -80,7 +80,7 @@ TEST_F(StatusTest, ShowsEncryptionAndStrangers) {
   EXPECT_TRUE(
       HasPart(OutputOf("status"),
               "Encryption  accept, key 3f9a12bc and 1 more; members that do not encrypt: 1\n"));
-  const std::string stranger = "10.0.0.9:7946: uses the key 11223344 (last heard 3s ago)";
+  const std::string stranger = "10.0.0.9:7946: uses the key 11223344 (last seen 3s ago)";
   EXPECT_TRUE(HasPart(out_, "Stranger    " + stranger + "\n"));
   EXPECT_EQ(Run("status --check"), ExitCode::kOk) << "it is no reason to fail";
   EXPECT_TRUE(HasPart(out_, "; note: " + stranger));
@@ -97,17 +97,17 @@ TEST_F(StatusTest, ShowsTheDatastore) {
       {R"({"kind":"redis","url":"redis://10.0.0.9:6379/0","state":"ok","error":null,)"
        R"("since":"2026-11-20T11:48:00.000Z","rows":5,"last_refresh":"2026-11-20T11:59:40.000Z",)"
        R"("next_refresh":"2026-11-20T12:00:10.000Z","last_look":null})",
-       "redis://10.0.0.9:6379/0: ok for 12m, 5 rows, refreshed 20s ago, next in 10s"},
+       "redis://10.0.0.9:6379/0: ok for 12m, 5 records, refreshed 20s ago, next in 10s"},
       {kFailing,
-       "redis://10.0.0.9:6379/0: failing for 3m: connection \\x1brefused; 5 rows when last seen, "
-       "refreshed 4m ago, next in 10s"},
+       "redis://10.0.0.9:6379/0: failing for 3m: connection \\x1brefused; 5 records when "
+       "last seen, refreshed 4m ago, next in 10s"},
       {R"({"kind":"sqlite","url":"sqlite:/d/presence.db","state":"starting","rows":1})",
-       "sqlite:/d/presence.db: starting, 1 row, never refreshed"},
+       "sqlite:/d/presence.db: starting, 1 record, never refreshed"},
       {R"({"kind":"none","url":"none","state":"off","error":null,"since":null,"rows":0})", "none"},
   };
   for (const auto& [store, line] : cases) agent_.On("GET /v1/status", WithStore(store));
   for (const auto& [store, line] : cases) {
-    EXPECT_TRUE(HasPart(OutputOf("status"), "\nStore      " + line + "\n"));
+    EXPECT_TRUE(HasPart(OutputOf("status"), "\nDatastore  " + line + "\n"));
   }
 }
 
@@ -122,8 +122,9 @@ TEST_F(StatusTest, ShowsADataFolderThatCannotBeWritten) {
   const std::string line =
       "failing for 3m: cannot write /d/identity.new: No space left on device; free space on its "
       "disk\n";
-  EXPECT_TRUE(HasPart(out_, "\nData folder  " + line));
-  EXPECT_EQ(OutputOf("status --check"), "ok: 4 of 4 peers agree; note: the data folder is " + line);
+  EXPECT_TRUE(HasPart(out_, "\nData directory  " + line));
+  EXPECT_EQ(OutputOf("status --check"),
+            "ok: 4 of 4 peers agree; note: the data directory has been " + line);
 }
 
 TEST_F(StatusTest, CheckMentionsADatastoreThatFailsAndPasses) {
@@ -156,9 +157,10 @@ TEST_F(StatusTest, CheckNamesAllThatIsWrong) {
   EXPECT_EQ(out_, "");
   EXPECT_EQ(err_,
             "error: the agent 'n1' has a problem\n"
-            "  isolated: no other member answers; not ready; still joining: "
+            "  isolated: no other member responds; not ready; still joining: "
             "10.0.0.9:7946: connection refused; 3 of 4 peers agree; these do not: n\\x1b2 (3s)\n"
-            "  try: check the network of this host; 'muster doctor' tests it\n");
+            "  try: check the network of this host; 'muster doctor' tests it\n" +
+                LinkOf("agent_has_problem"));
   EXPECT_EQ(Run("status"), ExitCode::kOk) << "only --check judges";
 }
 

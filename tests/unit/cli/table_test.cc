@@ -58,13 +58,13 @@ TEST_F(TableFitTest, AListIsCutVisibly) {
             "ip-10-0-1-12.eu-central-1.internal  failed  10.0.1.12:7946  city=" +
                 Wide(6) +
                 "...\n"
-                "2 members\nCut to fit the window; -o wide shows all.\n");
+                "2 members\nTruncated to fit; -o wide shows all.\n");
   EXPECT_TRUE(
       HasPart(At(60, Table::Fit::kList),
               "\nip-10-0-1-....internal  failed  10.0.1.12:7946  city=" + Wide(2) + "...\n"));
   EXPECT_FALSE(HasPart(At(45, Table::Fit::kList), "TAGS"));
   options_.no_headers = true;
-  EXPECT_TRUE(HasPart(At(45, Table::Fit::kList), "Cut to fit"));
+  EXPECT_TRUE(HasPart(At(45, Table::Fit::kList), "Truncated to fit"));
 }
 
 TEST_F(TableFitTest, WideLosesNothing) {

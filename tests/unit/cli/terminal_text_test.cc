@@ -144,6 +144,20 @@ TEST(FormatFailure, UpToThreeLinesEscaped) {
   EXPECT_EQ(FormatFailure({errors::kFailed, "a", "", ""}), "error: a\n");
 }
 
+TEST(FormatFailure, LinksToTheSectionOfASpecificCause) {
+  Failure failure{errors::kNoAgent, "a", "", "b"};
+  failure.note = "c";
+  EXPECT_EQ(FormatFailure(failure),
+            "error: a\n  try: b\n  c\n"
+            "  manual: /usr/share/doc/muster/manual/errors.md#no_agent\n");
+  EXPECT_EQ(FailureJson(failure),
+            R"({"error":{"cause":"no_agent","message":"a","fact":"","hint":"b"}})");
+  for (const char* code : {"bad_usage", "bad_setting", "timed_out", "", "from\x1b the network"}) {
+    failure.code = code;
+    EXPECT_EQ(FormatFailure(failure), "error: a\n  try: b\n  c\n") << code;
+  }
+}
+
 TEST(Output, KeepsTalkAndDataApart) {
   for (const auto& [quiet, verbose, talk] : std::vector<std::tuple<bool, bool, std::string>>{
            {false, false, "talk\n"}, {true, false, ""}, {false, true, "talk\ndetail\n"}}) {

@@ -68,7 +68,7 @@ TEST_F(WaitTest, WaitsAtTheAgentUntilTheTableChanges) {
   EXPECT_EQ(Run("wait --for count>=3"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests(),
             (std::vector<std::string>{"GET /v1/members", "GET /v1/members?wait=10000ms&index=17"}));
-  EXPECT_EQ(err_, "3 members are alive or suspect, after 2.500s\n");
+  EXPECT_EQ(err_, "3 members alive or suspect, after 2.500s\n");
 }
 
 TEST_F(WaitTest, CountsTheServicesThatAreUp) {
@@ -77,7 +77,7 @@ TEST_F(WaitTest, CountsTheServicesThatAreUp) {
   agent_.On("GET /v1/services?name=web&status=up&wait=10000ms&index=7",
             R"({"version":"8","services":[)" + up + "," + up + "]}");
   EXPECT_EQ(Run("wait --for service=web>=2"), ExitCode::kOk) << err_;
-  EXPECT_EQ(err_, "'web' is up 2 times, after 0us\n");
+  EXPECT_EQ(err_, "'web' has 2 instances up, after 0us\n");
   EXPECT_EQ(Wait("service=web == 1"), ExitCode::kOk) << err_;
   EXPECT_EQ(Run("wait --for service=web<2"), ExitCode::kOk) << err_;
 }
@@ -90,9 +90,9 @@ TEST_F(WaitTest, TimeOutSaysHowItIs) {
                                       "GET /v1/members?wait=30000ms&index=17",
                                       "GET /v1/members?wait=15000ms&index=17"}));
   EXPECT_EQ(err_,
-            "error: 'alive=web-2' did not happen within 1m15s\n"
+            "error: 'alive=web-2' was not met within 1m15s\n"
             "  'web-2' is suspect\n"
-            "  try: use a longer --timeout, or look at 'muster members'\n");
+            "  try: use a longer --timeout, or check 'muster members'\n");
 }
 
 TEST_F(WaitTest, ASilentAgentIsATimeOutToo) {
@@ -154,7 +154,7 @@ TEST_F(WaitTest, AnAgentThatHearsNobodyDoesNotAgree) {
                           R"("agreement":{"peers":0,"agreeing":0,"hears_nobody":true}})",
                   .waits = true});
   EXPECT_EQ(Run("wait --for agree --timeout 5s"), ExitCode::kTimedOut);
-  EXPECT_NE(err_.find("no other member is heard"), std::string::npos) << err_;
+  EXPECT_NE(err_.find("no peer is responding"), std::string::npos) << err_;
 }
 
 const Reply kGone = {.error = absl::UnavailableError("Connection refused")};
@@ -171,7 +171,7 @@ TEST_F(WaitTest, WaitsForAnAgentThatStartsStopsAndDies) {
   EXPECT_EQ(Wait("count>=2"), ExitCode::kOk);
   EXPECT_EQ(err_,
             "waiting up to 10s for the agent: cannot reach the agent at unix:/run/fake.sock\n"
-            "2 members are alive or suspect, after 400ms\n");
+            "2 members alive or suspect, after 400ms\n");
   EXPECT_EQ(agent_.requests().back(), "GET /v1/members") << "each run has its own versions";
 }
 
@@ -209,7 +209,7 @@ TEST_F(WaitTest, TheShortListOfAnAgentThatJoinsAgainDecidesNothing) {
       Reply{.body = R"({"view":{"version":"1"},"join":{"state":"joining","was_member":true}})",
             .waits = true});
   EXPECT_EQ(Wait("count<2"), ExitCode::kTimedOut);
-  EXPECT_TRUE(HasPart(err_, "the agent has not joined its cluster again"));
+  EXPECT_TRUE(HasPart(err_, "the agent has not rejoined its cluster"));
 }
 
 }  // namespace

@@ -32,18 +32,18 @@ TEST_F(WhyTest, BeginsWithTheCause) {
             "TIME (UTC)           WHAT    BY     REASON\n"
             "2026-11-20 11:59:57  failed  web-1  process gone\n"
             "\n"
-            "TRIED BY  SILENT SINCE  LAST ANSWER  OUTCOME  UDP            TCP         "
-            "THROUGH OTHERS                         OTHERS SAY\n"
-            "web-1     11:59:53Z     -            failed   14x no answer  4x refused  "
-            "no answer: web-3; relay silent: web-4  2 got no answer, 1 reached it (web-5)\n"
-            "Earlier silences: use -o wide\n"
-            "No evidence from web-7 (failed), which reported it: it does not answer, or has "
-            "restarted since\n");
+            "TRIED BY  OUTAGE BEGAN  LAST RESPONSE  OUTCOME  UDP            TCP         "
+            "INDIRECT PROBES                        VOTES\n"
+            "web-1     11:59:53Z     -              failed   14x no answer  4x refused  "
+            "no answer: web-3; relay silent: web-4  2 got no response, 1 reached it (web-5)\n"
+            "Use -o wide to include earlier outages.\n"
+            "No evidence from web-7 (failed), which reported the failure: it is not responding, or "
+            "has restarted since\n");
 }
 
 TEST_F(WhyTest, WideShowsEarlierSilences) {
   EXPECT_TRUE(HasPart(OutputOf("why db-2 -o wide"),
-                      "web-9     10:00:00Z     -            refuted  not tried"));
+                      "web-9     10:00:00Z     -              refuted  not tried"));
 }
 
 }  // namespace

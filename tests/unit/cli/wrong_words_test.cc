@@ -35,7 +35,6 @@ TEST(WrongWordsTest, TheRemedyIsTheLineThatWasMeant) {
       {"services web --state=critical", "services web --status down"},
       {"away 5m", "away --for 5m"},
       {"drain", "away --for 5m"},
-      {"maint -disable", "away --end"},
       {"wait count>=3", "wait --for 'count>=3'"},
       {"start -node a -retry-join 10.0.0.1", "agent --name a --join 10.0.0.1"},
       {"ls", "members"},
@@ -93,7 +92,7 @@ using VerbAsNameTest = CommandTest;
 TEST_F(VerbAsNameTest, AnEmptyListSaysSo) {
   agent_.On("GET /v1/members?name=list", MembersJson(1, {}));
   EXPECT_EQ(OutputOf("members list"), "0 members\n");
-  EXPECT_EQ(err_, "note: 'list' is taken as a name; 'muster members' lists all\n");
+  EXPECT_EQ(err_, "note: 'list' is treated as a name; to list everything, run 'muster members'\n");
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ class ZoneHistory : public CommandTest {
  protected:
   static constexpr int64_t kStart = 1'795'175'000;  // 2026-11-20T11:43:20Z
   static constexpr char kLost[] =
-      "zone ams: all 2 members failed; its link or its power may be down";
+      "zone ams: all 2 members failed; its network link or its power may be down";
 
   static api::StringMap TagsOf(const std::string& name) {
     return {{"zone", name.substr(0, name.size() - 1)}};
@@ -68,10 +68,10 @@ TEST_F(ZoneHistory, TheLossAndTheReturnAreOneIncident) {
   Fail(4, "ams1");
   Fail(15, "ams2");
   Return(40, "ams1");
-  EXPECT_TRUE(History().ends_with(std::string(kLost) + "; not back: ams2\n")) << out_;
+  EXPECT_TRUE(History().ends_with(std::string(kLost) + "; not recovered: ams2\n")) << out_;
   Return(41, "ams2");
   EXPECT_EQ(History(), "2026-11-20T11:43:20Z  41s  -  " + std::string(kLost) + "\n");
-  EXPECT_TRUE(HasPart(History(" -o wide"), "all 2 members failed (ams1, ams2); its link"));
+  EXPECT_TRUE(HasPart(History(" -o wide"), "all 2 members failed (ams1, ams2); its network link"));
 }
 
 TEST_F(ZoneHistory, EachLossHasItsLine) {

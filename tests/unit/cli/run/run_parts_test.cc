@@ -33,7 +33,7 @@ TEST(PlanTest, MistakesAreNamed) {
       {{.service = "web:65536"}, "'web:65536'"},
       {{.service = "web:http"}, "'web:http'"},
       {{.service = "web:80x"}, "'web:80x'"},
-      {{.service = "a:b:80"}, "'a:b:80' cannot be a service\n  service 'a:b'"},
+      {{.service = "a:b:80"}, "'a:b:80' is not a valid service\n  service 'a:b'"},
       {{.service = "my web:80"}, "'my web:80'"},
       {{.service = std::string(129, 'x') + ":80"}, "129 bytes"},
       {{.service = "web:80", .check = "udp"}, "'udp'"},

@@ -333,7 +333,8 @@ TEST_F(SupervisorTest, APortThatIsTaken) {
   EXPECT_TRUE(Until([this] { return !messages_.empty(); }));
   EXPECT_EQ(Finish(), 1);
   EXPECT_FALSE(std::filesystem::exists(folder_ + "/started"));
-  EXPECT_NE(messages_.find("another program listens on port"), std::string::npos) << messages_;
+  EXPECT_NE(messages_.find("another process is already listening on port"), std::string::npos)
+      << messages_;
   EXPECT_NE(messages_.find("cannot start " + options_.service), std::string::npos) << messages_;
   EXPECT_EQ(agent_->log, Strings{}) << "the service of the other program stays as it is";
   close(other);
@@ -348,8 +349,8 @@ TEST_F(SupervisorTest, SaysWhyAProgramIsNotUp) {
   ASSERT_TRUE(Until([this] { return !messages_.empty(); }));
   Touch("end");
   EXPECT_EQ(Finish(), 0);
-  EXPECT_NE(messages_.find("web:8080 is not up yet: the check 'exec:exit 9' at 127.0.0.1:8080 says "
-                           "'exit code 9'"),
+  EXPECT_NE(messages_.find("web:8080 is not up yet: the health check 'exec:exit 9' at "
+                           "127.0.0.1:8080 reports 'exit code 9'"),
             std::string::npos)
       << messages_;
   EXPECT_EQ(agent_->log, Strings{});
