@@ -1,4 +1,4 @@
-"""House rules for errors: code branches on their codes, and the manual explains each code."""
+"""House rules for errors: code branches on their codes, and each code is in use."""
 
 import re
 from collections.abc import Iterator
@@ -19,7 +19,6 @@ _SEARCHES = re.compile(
 # These look at string literals, which cpp.strip() blanks.
 _COMPARES = re.compile(rf'{_TEXT}\s*[=!]=\s*"[^"]* [^"]*"'
                        rf'|\bStrSplit\({_TEXT}, "|\b(?:r?find|StrSplit)\((?:\w+, )?"; "')
-_ROW = re.compile(r"^\| (?!message )[^|\n]* \| (`\w+`(?:, `\w+`)*) \|", re.MULTILINE)
 _DECLARED = re.compile(r'ErrorCode (k\w+)\{\s*"(\w+)"')
 
 
@@ -33,20 +32,14 @@ def texts_are_not_read(tree: Tree) -> Iterator[Finding]:
                           f"{match[0].strip()} reads the text of an error: branch on its code")
 
 
-def codes_are_explained(tree: Tree) -> Iterator[Finding]:
-    """Each code is declared once, is used, and has a row in the manual. No row has another."""
-    manual = tree.text(policy.MESSAGES_MANUAL)
-    rows = {name: cpp.line_of(manual, row.start())
-            for row in _ROW.finditer(manual) for name in re.findall(r"\w+", row[1])}
+def codes_are_used(tree: Tree) -> Iterator[Finding]:
+    """Each code is declared once, and is used. tools/reference checks that it is explained."""
     sources = list(tree.sources("src/"))
     used = {name for _, text in sources for name in re.findall(r"errors::(k\w+)", text)}
     declared = set()
     for path, text in sources:
         for code in _DECLARED.finditer(text):
-            faults = {"is declared twice": code[2] in declared, "is not used": code[1] not in used,
-                      f"has no row in {policy.MESSAGES_MANUAL}": code[2] not in rows}
+            faults = {"is declared twice": code[2] in declared, "is not used": code[1] not in used}
             declared.add(code[2])
             for fault in filter(faults.get, faults):
                 yield Finding(path, cpp.line_of(text, code.start()), f"'{code[2]}' {fault}")
-    for name in sorted(rows.keys() - declared):
-        yield Finding(policy.MESSAGES_MANUAL, rows[name], f"no source declares the code '{name}'")

@@ -227,39 +227,5 @@ def scenarios(tree):
             yield Finding(path, 1, "tests/scenario/BUILD.bazel does not hand it to a test")
 
 
-@rule("documented")
-def documented(tree):
-    """The table in the manual has all options of the agent, and no other.
-
-    src/agent/start/options.cc names each one.
-    """
-    manual = tree.text(policy.OPTIONS_MANUAL)
-    for path, text in tree.sources("src/agent/"):
-        for match in re.finditer(r'(?:"(?:-\w,)?|// )--([a-z][a-z0-9-]+)', text):
-            if not re.search(r"--%s(?![\w-])" % re.escape(match.group(1)), manual):
-                yield Finding(path, cpp.line_of(text, match.start()),
-                              f"--{match.group(1)} is not in {policy.OPTIONS_MANUAL}")
-    options = "\n".join(text for _, text in tree.sources("src/agent/"))
-    for number, line in enumerate(manual.split("\n"), 1):
-        cell = re.match(r"\| (`--.*?) \| ", line)
-        for flag in re.findall(r"`--([a-z][a-z0-9-]+)", cell.group(1)) if cell else []:
-            if not re.search(r"--%s(?![\w-])" % flag, options):
-                yield Finding(policy.OPTIONS_MANUAL, number, f"there is no option --{flag}")
-
-
-@rule("messages")
-def messages(tree):
-    """Each message that the manual quotes at the start of a row stands in the texts of one source.
-
-    "..." stands for the parts that vary.
-    """
-    sources = ["\n".join(cpp.texts(text)) for _, text in tree.sources("src/")]
-    for number, line in enumerate(tree.text(policy.MESSAGES_MANUAL).split("\n"), 1):
-        if quoted := re.match(r"\| `(.+?)` \|", line):
-            parts = re.compile(".*".join(map(re.escape, quoted[1].split(" ... "))), re.DOTALL)
-            if not any(map(parts.search, sources)):
-                yield Finding(policy.MESSAGES_MANUAL, number, f"no source says '{quoted[1]}'")
-
-
 rule("error-texts")(errors.texts_are_not_read)
-rule("error-codes")(errors.codes_are_explained)
+rule("error-codes")(errors.codes_are_used)

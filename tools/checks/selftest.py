@@ -261,21 +261,6 @@ COMPLETENESS = [
                       "tests/scenario/testdata/a.txt": " \n",
                       "tests/scenario/testdata/b.txt": "join 2\n----\n",
                       "tests/scenario/testdata/c.story": "join 2\n----\nn2 alive\n"}),
-    ("documented", 0, {"src/agent/options.cc": 'Add("--join", &join);\nAdd("-c,--config", &c);\n',
-                       "src/manual/configuration.md": "`--join HOST`, `--config`\n"}),
-    ("documented", 2, {"src/agent/options.cc": 'Add("--join", &join);\nAdd("-c,--config", &c);\n',
-                       "src/manual/configuration.md": "`--join-timeout`\n"}),
-    ("documented", 1, {"src/agent/common/config.h": "std::string join;  // --join HOST\n",
-                       "src/manual/configuration.md": "| `--join HOST` | | |\n| `--jon` | | |\n"}),
-    ("documented", 1, {"src/agent/common/config.h": "std::string join;  // --join HOST\n",
-                       "README.md": "`--join`\n"}),
-    ("messages", 0, {"src/agent/a.cc": 'Fail("the port ", port, " is "\n  "in use");\n',
-                     "src/manual/trouble.md": "| `the port ... is in use` | `other` | |\n"}),
-    ("messages", 3, {"src/agent/a.cc": 'Fail("the port ", port, " is busy");  // "no port"\n',
-                     "src/agent/b.cc": 'Fail("is in use");\n',
-                     "tests/a_test.cc": 'Expect("no port");\n',
-                     "src/manual/trouble.md": "| `the port ... is in use` |\n| `no port` |\n"
-                                              "| `is busy ... the port` |\n"}),
     ("error-texts", 0, {"src/cli/a.cc": 'if (error.Is(errors::kBusy) || path.find("a b")) {}\n',
                         "src/base/older_errors.cc": 'message.find("; ");\n',
                         "tests/a_test.cc": 'status.message().find("full");\n'}),
@@ -286,13 +271,11 @@ COMPLETENESS = [
                                         'text.rfind("; ");\n'
                                         "last_error.ends_with(kWords);\n"}),
     ("error-codes", 0, {"src/base/error_codes.h": 'ErrorCode kBusy{"busy", Kind::kUnknown};\n',
-                        "src/cli/a.cc": "errors::kBusy\n",
-                        "src/manual/trouble.md": "| `a` | `busy` | b | c |\n| `d` | | e | f |\n"}),
-    ("error-codes", 4, {"src/base/error_codes.h": 'ErrorCode kBusy{"busy", Kind::kUnknown};\n'
+                        "src/cli/a.cc": "errors::kBusy\n"}),
+    ("error-codes", 2, {"src/base/error_codes.h": 'ErrorCode kBusy{"busy", Kind::kUnknown};\n'
                                                   'ErrorCode kFull{"busy", Kind::kUnknown};\n'
                                                   'ErrorCode kSlow{"slow", Kind::kUnknown};\n',
-                        "src/cli/a.cc": "errors::kBusy errors::kFull\n",
-                        "src/manual/trouble.md": "| `a` | `busy`, `gone` | b | c |\n"}),
+                        "src/cli/a.cc": "errors::kBusy errors::kFull\n"}),
 ]
 
 TABLE = "| file | purpose |\n|---|---|\n"

@@ -77,7 +77,8 @@ STAGES = {
     "e2e": Stage("real agents and datastores", Bazel(
         WAITING, AT_ONCE, as_root=True, optional=WITH_SERVERS),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.NETWORK_TOOLS)),
-    "api": Stage("the reference of the API fits the sources", Scripts(["tools/api/test"])),
+    "api": Stage("the generated reference matches the program", Scripts(
+        ["tools/api/test", "tools/reference/test"])),
     "examples": Stage("examples with real agents (Node, nginx)", Scripts(
         ["tools/examples/test"]), needs.programs("node", "npm")),
     "metrics": Stage("alerts and metrics (promtool)", Scripts(

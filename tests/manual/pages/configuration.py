@@ -83,7 +83,7 @@ def the_handler_of_the_example_runs(page):
 
 
 def finish(page):
-    """A reload asks for a restart for exactly the options whose row says so."""
+    """A reload asks for a restart for exactly the options for which settings.md says so."""
     values = {
         "name": '"other"', "cluster": '"other"', "tag": '["a=b"]', "max-members": "9",
         "min-members": "3", "bind": '"0.0.0.0:7000"', "advertise": '"10.0.1.12:7000"',
@@ -100,10 +100,10 @@ def finish(page):
         "event-history-bytes": '"2MiB"', "log-level": '"debug"', "log-format": '"json"',
         "log-file": '"/var/lib/muster/log"'}
     with open(SETTINGS, encoding="utf-8") as file:
-        rows = re.findall(r"^\| (`--.*?`) \|.*\| restart[^|]*\|$", file.read(),
-                          re.MULTILINE | re.IGNORECASE)
+        listed = re.findall(r"- Flag: `--([a-z-]+).*?- To apply a change: (\w+)", file.read(),
+                            re.DOTALL)
     page.web2.write(CONFIG, "".join(f"{key} = {value}\n" for key, value in values.items()))
     said = page.web2.run("muster reload 2>&1")
     named = set(re.findall("the change of '(.*?)' needs", said)) - {"handler", "service"}
     # The unit sets the socket, so the file cannot change it.
-    assert named | {"socket"} == set(re.findall("`--([a-z-]+)", " ".join(rows))), said
+    assert named | {"socket"} == {key for key, change in listed if change == "restart"}, said

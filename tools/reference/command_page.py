@@ -1,0 +1,49 @@
+"""Generates command-reference.md from the help of each command."""
+
+import re
+from collections.abc import Iterator
+
+import layout
+from layout import Mistake
+from sources import MANUAL, Sources, commands_by_topic
+
+_INTRO = """
+This page contains the output of `muster COMMAND --help` for every command. The same text is
+available as a man page, such as `man muster-members`. For output formats, exit codes and scripting,
+see [Using the command line](commands.md).
+"""
+_FOOTER = re.compile(r"^(?:Global flags, such as .*|Manual: .*)\n", re.MULTILINE)
+
+
+def _block(text: str) -> str:
+    return f"```text\n{_FOOTER.sub('', text).strip()}\n```"
+
+
+def _command(name: str, text: str, note: str) -> Iterator[str]:
+    yield f"### `muster {name}`"
+    yield _block(text)
+    guide = re.search(r"^Manual: \S*?([\w-]+\.md)(\S*)$", text, re.MULTILINE)
+    if not guide or not (MANUAL / guide[1]).exists():
+        raise Mistake(f"the help of 'muster {name}' does not name a page of the manual")
+    if f"]({guide[1]}" not in note:
+        title = (MANUAL / guide[1]).read_text().partition("\n")[0].removeprefix("# ")
+        note += f" Related page: [{title}]({guide[1]}{guide[2]})."
+    yield layout.prose(note)
+
+
+def text(sources: Sources) -> str:
+    notes = sources.data("commands.toml")
+    layout.require_same("command", notes.keys() & sources.helps.keys(), notes, "commands.toml")
+    overview = sources.helps[""]
+    topics = commands_by_topic(overview)
+    if not topics:
+        raise Mistake("cannot find the list of commands in the output of 'muster --help'")
+    blocks = [layout.prose(_INTRO), layout.table(["Command", "Purpose"], (
+        [layout.link_to_heading(f"`muster {name}`"), summary]
+        for commands in topics.values() for name, summary in commands.items()))]
+    blocks += ["## Global flags", _block(overview[overview.index("\nGlobal flags"):])]
+    for topic, commands in topics.items():
+        blocks.append(f"## {topic}")
+        for name in commands:
+            blocks += _command(name, sources.helps[name], notes.get(name, ""))
+    return layout.page("Command reference", blocks)
