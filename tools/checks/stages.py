@@ -79,8 +79,9 @@ STAGES = {
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.NETWORK_TOOLS)),
     "api": Stage("the generated reference matches the program", Scripts(
         ["tools/api/test", "tools/reference/test"])),
-    "examples": Stage("examples with real agents (Node, nginx)", Scripts(
-        ["tools/examples/test"]), needs.programs("node", "npm")),
+    "examples": Stage("examples with real agents (Node, nginx, Serf)", Scripts(
+        ["tools/examples/test", "tools/examples/serf/test"]),
+        (needs.NAMESPACES, *needs.programs("node", "npm", "ip"))),
     "metrics": Stage("alerts and metrics (promtool)", Scripts(
         ["tools/examples/monitoring/test"]), needs.programs("promtool")),
     "dns": Stage("real programs find services by name", Scripts(["tests/dns/run"]), HOSTS),

@@ -22,6 +22,10 @@ def main(folder: pathlib.Path) -> None:
     monitoring.mkdir(parents=True)
     for name in ("alerts.yml", "dashboard.json"):
         shutil.copyfile(TOP / "tools/examples/monitoring" / name, monitoring / name)
+    adapter = folder / "examples/serf/serf-handler"
+    adapter.parent.mkdir()
+    shutil.copyfile(TOP / "tools/examples/serf/serf-handler", adapter)
+    adapter.chmod(0o755)
     for page in BALANCER_PAGES:
         write_balancer_files(page, folder / "examples/balancer")
 
