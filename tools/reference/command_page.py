@@ -20,7 +20,7 @@ def _block(text: str) -> str:
 
 
 def _command(name: str, text: str, note: str) -> Iterator[str]:
-    yield f"### `muster {name}`"
+    yield f"## `muster {name}`"
     yield _block(text)
     guide = re.search(r"^Manual: \S*?([\w-]+\.md)(\S*)$", text, re.MULTILINE)
     if not guide or not (MANUAL / guide[1]).exists():
@@ -38,12 +38,14 @@ def text(sources: Sources) -> str:
     topics = commands_by_topic(overview)
     if not topics:
         raise Mistake("cannot find the list of commands in the output of 'muster --help'")
-    blocks = [layout.prose(_INTRO), layout.table(["Command", "Purpose"], (
-        [layout.link_to_heading(f"`muster {name}`"), summary]
-        for commands in topics.values() for name, summary in commands.items()))]
-    blocks += ["## Global flags", _block(overview[overview.index("\nGlobal flags"):])]
+    blocks = [layout.prose(_INTRO)]
     for topic, commands in topics.items():
-        blocks.append(f"## {topic}")
+        # As a heading, "Troubleshooting" would rank this page above the guide in a search.
+        blocks += [f"**{topic}**", layout.bullets(
+            f"{layout.link_to_heading(f'`muster {name}`')}: {summary}"
+            for name, summary in commands.items())]
+    blocks += ["## Global flags", _block(overview[overview.index("\nGlobal flags"):])]
+    for commands in topics.values():
         for name in commands:
             blocks += _command(name, sources.helps[name], notes.get(name, ""))
     return layout.page("Command reference", blocks)
