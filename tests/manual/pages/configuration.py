@@ -18,7 +18,7 @@ def the_example_is_in_use(page):
         host.expect("muster status", "shop-prod")
     page.web1.expect("curl -fsS http://127.0.0.1:7980/v1/health/ready")
     page.web1.expect("muster services web --status down --count", "3")
-    page.web1.expect("muster doctor; true", "the agent answers for")
+    page.web1.expect("muster doctor; true", "the agent resolves")
 
 
 @after("sudo muster reload")
@@ -104,6 +104,6 @@ def finish(page):
                             re.DOTALL)
     page.web2.write(CONFIG, "".join(f"{key} = {value}\n" for key, value in values.items()))
     said = page.web2.run("muster reload 2>&1")
-    named = set(re.findall("the change of '(.*?)' needs", said)) - {"handler", "service"}
+    named = set(re.findall("the change to '(.*?)' requires", said)) - {"handler", "service"}
     # The unit sets the socket, so the file cannot change it.
     assert named | {"socket"} == {key for key, change in listed if change == "restart"}, said

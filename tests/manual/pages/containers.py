@@ -300,7 +300,7 @@ def the_pods_form_a_cluster(page):
     assert "200" not in page.web1.run(
         "curl -so /dev/null -w '%{http_code}' http://10.0.1.12:7980/v1/members")
     pods[0].expect("web", "muster send hello --wait all")
-    pods[0].expect("web", "! muster leave", "right 'operate'")
+    pods[0].expect("web", "! muster leave", "'operate' permission")
 
     rotate_while_scaled_down(page, pods, secret, ids, key)
     start_anew_with_ipv6(page, pods, service["metadata"]["name"])

@@ -20,7 +20,7 @@ def start_alone(page, meanwhile=":"):
 def expect_cluster(page, scheme):
     for host in page.hosts:
         host.expect("muster members --status alive --expect 3")
-        host.expect("muster presence list", f"3 rows in {scheme}://")
+        host.expect("muster presence list", f"3 records in {scheme}://")
 
 
 def prepare(page):

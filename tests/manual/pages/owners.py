@@ -16,5 +16,5 @@ def finish(page):
     other = page.web2 if owner is page.web3 else page.web3
     other.run("ip link set eth0 down")
     other.expect("muster owner nightly-report --quiet", other.name)
-    other.expect(f"! {OWNER} --timeout 2s", "no other member is heard")
+    other.expect(f"! {OWNER} --timeout 2s", "no peer is responding")
     owner.expect(OWNER, owner.name)

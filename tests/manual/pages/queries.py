@@ -26,7 +26,7 @@ def both_hosts_read_the_payload(page):
 @after("sudo muster query installed jq\n")
 def the_third_host_is_accounted_for(page):
     assert_rows(page, "2 web-1, web-2 answered jq", "1 web-3 no_handler",
-                "error: 1 of 3 members did not answer")
+                "error: 1 of 3 members did not respond")
 
 
 @before("sudo muster status --all")
@@ -38,4 +38,4 @@ def all_are_ready(page):
 @after("sudo muster status --all")
 def each_host_has_a_row(page):
     assert_rows(page, "web-1 * alive", "web-2 alive", "web-3 alive",
-                "3 members: 3 answered, 3 ready", "Sums: 0 of 0 services up")
+                "3 members: 3 answered, 3 ready", "Totals: 0 of 0 services up")

@@ -19,7 +19,7 @@ def expect_rows(shown, output):
 @after("--members 500")
 def explains(page):
     expect_rows(EXPLAINED, page.output)
-    assert re.search(r"limited to +20.0 kB/s", page.output), page.output  # as in sizes.md
+    assert re.search(r"limit per member +20.0 kB/s", page.output), page.output  # as in sizes.md
 
 
 @after("--latency")

@@ -44,9 +44,11 @@ def the_group_can_look(page):
 
 @after("muster why")
 def the_cause_is_named(page):
-    assert "web-3 failed because its agent hangs" in page.output, page.output
+    assert ("web-3 failed because connections to 10.0.1.13:7946 are accepted but get no response. "
+            "Either its agent is frozen") in page.output, page.output
 
 
 @after("muster history")
 def the_history_has_it(page):
-    assert "web-3 failed: its agent is frozen" in page.output, page.output
+    assert ("web-3 failed: connections are accepted but get no response: its agent is frozen"
+            in page.output), page.output
