@@ -66,4 +66,5 @@ class SiteTest(unittest.TestCase):
                 self.assertEqual({each["request"]["url"].split(":")[0] for each in requests},
                                  {"file"})
                 self.assertEqual(self.browser.complaints(), [])
-                self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 390)
+                self.assertEqual(self.browser.run("document.documentElement.scrollWidth"),
+                                 self.browser.run("document.documentElement.clientWidth"))
