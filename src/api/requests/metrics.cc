@@ -355,7 +355,7 @@ void AddHandlers(const HandlerStats& stats, Families* families) {
       .Add(stats.succeeded, {{"result", "ok"}})
       .Add(stats.failed, {{"result", "failed"}});
   families->Counter("muster_handler_events_lost_total",
-                    "Events that were not delivered to a handler because they arrived too fast.",
+                    "Events that a handler missed, or that were skipped after three attempts.",
                     stats.lost);
 }
 
