@@ -60,7 +60,7 @@ TEST_F(History, ExplainsACrashAndTheReturn) {
   EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return cluster_[0].Run({"history"}).out.find("so far") == std::string::npos;
   })) << cluster_[0].Run({"history"}).out;
-  EXPECT_TRUE(Tells(3, {"n4 (this agent) was not running", "it may have crashed or been killed"}));
+  EXPECT_TRUE(Tells(3, {"n4 (this agent) was not running", "it was killed, or it crashed"}));
   const std::string member = cluster_[0].Run({"member", "n4"}).out;
   EXPECT_NE(member.find("suspect -> failed, by n"), std::string::npos) << member;
   EXPECT_EQ(cluster_[0].Run({"history", "n9"}).exit_code, 3);

@@ -111,7 +111,7 @@ class PageTest(unittest.TestCase):
         rows = self.shown("document.querySelector('#incidents').innerText")
         self.assertRegex(rows, "this agent\\s+was isolated from all other members\\s+for 30 s")
         self.assertRegex(rows, "db-b2\\s+restarted\\s+[0-9]")
-        self.assertRegex(rows, r"this agent\s+restarted: it was killed, or it crashed\s+"
+        self.assertRegex(rows, r"this agent\s+restarted: no shutdown was recorded\s+"
                                "down for up to 2 min")
         then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=260)
         self.open(stories.restarted(), f"?at={then:%Y-%m-%dT%H:%M:%SZ}")

@@ -35,9 +35,9 @@ api::SelfEvent RunWatch::Started(const HistoryFile::End& last_run, bool is_resta
   } else if (has_stopped) {
     event.reason = "it had been stopped";
   } else if (last_run.touched_us < now.wall_us - now.up_us) {
-    event.reason = "no shutdown was recorded, and the host has rebooted since";
+    event.reason = "the host restarted";
   } else {
-    event.reason = "no shutdown was recorded; it may have crashed or been killed";
+    event.reason = "it was killed, or it crashed";
   }
   return event;
 }

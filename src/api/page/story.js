@@ -26,6 +26,10 @@ export const clip = (text, max = 40) =>
   (text.length > max ? `${text.slice(0, max / 2)}\u2026${text.slice(-max / 2)}` : text);
 export const number = (count) => numbers.format(count);
 export const many = (count, noun) => (count === 1 ? `1 ${noun}` : `${number(count)} ${noun}s`);
+const RESTARTS = {
+  'muster restart': 'restarted on request',
+  'it was killed, or it crashed': 'restarted: no shutdown was recorded',
+};
 export const explain = (reason) => OBSERVED[reason] ?? reason;
 
 // Cuts long names where they are like their neighbours in the list: first the end, then the start.
@@ -277,7 +281,7 @@ export class Story {
       // Unless the agent recorded its stop, `ran` is only the last time it is known to have run.
       const isMeasured = t - ran < 1000 ||
         this.own.some((each) => each.type === 'self.stopped' && each.t === ran);
-      return row(t, reason === 'muster restart' ? 'restarted on request' : `restarted: ${reason}`,
+      return row(t, RESTARTS[reason] ?? `restarted: ${reason}`,
         isMeasured ? `down for ${gap}` : `down for up to ${gap}`);
     });
     const cuts = this.own.filter((each) => each.type === 'self.isolated' && each.t <= to);

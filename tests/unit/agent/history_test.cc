@@ -266,11 +266,9 @@ TEST(RunWatchTest, SaysHowTheLastRunEnded) {
     return event.reason + ", " + std::to_string((now.wall_us - event.last_ran_us) / kSecond);
   };
   EXPECT_EQ(started("self.stopped", kToday), "it had been stopped, 100");
-  EXPECT_EQ(started("member.failed", kToday - 20 * kSecond),
-            "no shutdown was recorded; it may have crashed or been killed, 20");
+  EXPECT_EQ(started("member.failed", kToday - 20 * kSecond), "it was killed, or it crashed, 20");
   EXPECT_EQ(started("member.failed", kToday - 20 * kSecond, true), "muster restart, 20");
-  EXPECT_EQ(started("member.failed", kToday - 6 * kDay),
-            "no shutdown was recorded, and the host has rebooted since, 100");
+  EXPECT_EQ(started("member.failed", kToday - 6 * kDay), "the host restarted, 100");
   const api::SelfEvent first = RunWatch::Started({}, false, now);
   EXPECT_EQ(first.reason, "first start");
   EXPECT_EQ(first.last_ran_us, 0);
@@ -366,10 +364,8 @@ TEST_F(HistoryKeeperTest, KeepsEventsAcrossRuns) {
   keeper_->Add(Event(++number_, TimeNow()));
   Drain();  // without a last word
   Start();
-  EXPECT_EQ(told_,
-            (std::vector<std::string>{
-                "self.started: first start",
-                "self.started: no shutdown was recorded; it may have crashed or been killed"}));
+  EXPECT_EQ(told_, (std::vector<std::string>{"self.started: first start",
+                                             "self.started: it was killed, or it crashed"}));
   EXPECT_TRUE(Read().ends_with(" 101 102 103"));
   keeper_->Add(Event(++number_, TimeNow(), "self.stopped"));
   Drain();
