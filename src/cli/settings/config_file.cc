@@ -109,7 +109,10 @@ std::optional<agent::KeyHint> FindServiceKeyHint(const std::string& name, const 
 bool ReportForeignSetting(const toml::key& key, const Origin& origin, ConfigFile* file) {
   const std::string name(key.str());
   // A file in the config directory cannot have settings, and `services` is usually a typo.
-  if (origin.is_in_folder || origin.settings.contains(name) || name == "services") return false;
+  if (origin.is_in_folder || name == "services") return false;
+  // In a TOML file, `key_file` is more likely a misspelled `key-file` than Consul's key.
+  if (origin.settings.contains(absl::StrReplaceAll(name, {{"_", "-"}})) || name == "keyfile")
+    return false;
   const auto hint = agent::FindKeyHint(agent::KeyScope::kTop, name);
   if (!hint) return false;
   const int line = LineNumber(key.source());
