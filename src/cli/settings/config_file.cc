@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "src/agent/start/foreign_keys.h"
 #include "src/api/schema/json.h"
 #include "src/base/address.h"
@@ -140,7 +141,9 @@ void ReportJsonKeys(const api::Json& value, agent::KeyScope scope, const std::st
   }
 }
 // For a file that is not TOML. If it is JSON for Serf or Consul, the result lists its keys.
-Result<ConfigFile> ExplainForeignFile(const ConfigSource& source, const Failure& not_toml) {
+Result<ConfigFile> ExplainForeignFile(const ConfigSource& source,
+                                      const std::set<std::string>& settings,
+                                      const Failure& not_toml) {
   const absl::StatusOr<api::Json> json = api::ParseJson(source.text, kJsonValuesMax);
   if (!json.ok()) return not_toml;
   ConfigFile file;
@@ -151,7 +154,10 @@ Result<ConfigFile> ExplainForeignFile(const ConfigSource& source, const Failure&
                       ShellWord(source.path)});
   std::set<std::string> seen;
   ReportJsonKeys(*json, agent::KeyScope::kTop, "", &seen, &file);
-  if (seen.empty()) return not_toml;
+  const auto is_ours = [&](const std::string& key) {
+    return key == "tags" || settings.contains(key);
+  };
+  if (std::ranges::all_of(seen, is_ours)) return not_toml;
   return file;
 }
 // Collects the tags of `tag` and [tags].
@@ -383,7 +389,7 @@ Result<ConfigFile> ParseConfigFile(const ConfigSource& source,
                                    const std::set<std::string>& settings, bool is_in_folder) {
   const std::string& path = source.path;
   const Result<toml::table> parsed = ParseToml(source.text, path, "name = \"web-1\"");
-  if (!parsed.ok()) return ExplainForeignFile(source, parsed.failure());
+  if (!parsed.ok()) return ExplainForeignFile(source, settings, parsed.failure());
   ConfigFile file;
   file.source = source;
   if (S_ISREG(source.info.st_mode) && (source.info.st_mode & S_IWOTH) != 0) {

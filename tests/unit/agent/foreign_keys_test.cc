@@ -175,6 +175,12 @@ TEST(ForeignKeysTest, AJsonFileGetsAHintForEachKeyButShowsNoValue) {
   for (const std::string& line : problems) EXPECT_EQ(line.find("hunter2"), std::string::npos);
 }
 
+TEST(ForeignKeysTest, KeysOfMusterAreNotCalledForeign) {
+  EXPECT_THAT(ProblemsOf("key_file = '/k'\n"), ElementsAre());  // the caller reports the typo
+  EXPECT_THAT(ProblemsOf(R"({"bind": "::", "tags": {}})"),
+              ElementsAre(HasSubstr("this looks like JSON")));
+}
+
 TEST(ForeignKeysTest, OtherFormatsAreRecognized) {
   EXPECT_THAT(ProblemsOf(R"({"name": "a"})"), ElementsAre(HasSubstr("this looks like JSON")));
   EXPECT_THAT(ProblemsOf("service {\n}\n"), ElementsAre(HasSubstr("this looks like HCL")));
