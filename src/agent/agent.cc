@@ -59,7 +59,8 @@ ExitCode CheckAndRun(const Config& config) {
   Preparation prepared = Prepare(config, member::ReadHostFacts());
   prepared.Note(prepared.settings.no_address);
   if (!prepared.problems.empty()) {
-    PrintFailure(prepared.problems[0]);
+    // Older versions would show the link as a part of the suggested command.
+    PrintFailure(prepared.problems[0], /*with_link=*/!handover.is_trial);
     return absl::IsInvalidArgument(prepared.problems[0]) ? ExitCode::kUsage : ExitCode::kError;
   }
   if (HasSecrets(prepared)) ForbidCoreDumps();

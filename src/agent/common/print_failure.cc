@@ -7,9 +7,10 @@
 
 namespace muster::agent {
 
-void PrintFailure(const absl::Status& status) {
+void PrintFailure(const absl::Status& status, bool with_link) {
   const Error error = Error::Of(status);
-  runtime::LogWriter::StandardError().Write(member::FormatFailure(error) + ErrorLinkLine(error));
+  runtime::LogWriter::StandardError().Write(member::FormatFailure(error) +
+                                            (with_link ? ErrorLinkLine(error) : ""));
 }
 
 }  // namespace muster::agent

@@ -5,6 +5,6 @@
 namespace muster::agent {
 
 // Prints FormatFailure() and ErrorLinkLine() on standard error.
-void PrintFailure(const absl::Status& status);
+void PrintFailure(const absl::Status& status, bool with_link = true);
 
 }  // namespace muster::agent
