@@ -168,7 +168,7 @@ class ConfigReportsTest(RackTest):
         changed, missing = "no-batch = true\nmax-members = 9", 'key-file = "/no/such"'
         step(changed, "reload", 0, [0, 0, 2], "require 'muster restart': max-members, no-batch")
         step("wrong = 1", "reload", 1, [1, 0, 2], "the last reload failed", "no-batch")
-        self.assertNotIn(" config ", step(changed, "restart", 0, [0, 0, 0]))
+        self.assertNotRegex(step(changed, "restart", 0, [0, 0, 0]), " config (?!file)")
         step(missing, "restart", 1, [0, 1, 0], "the last restart failed", "/no/such")
         step(missing, "reload", 0, [0, 1, 3], "the last restart failed")
         step(changed, "reload", 0, [0, 0, 0])

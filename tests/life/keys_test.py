@@ -45,7 +45,7 @@ class KeysTest(RackTest):
         answer = json.loads(subprocess.check_output(
             first.command("keys rotate -o json -q", TIMEOUT)))
         assert [each["name"] for each in answer["left"]] == ["n3", "n4"], answer
-        assert "copy the key file" in answer["left_hint"], answer
+        assert "replace the key file" in answer["left_hint"], answer
 
         early.start()
         early.says("doctor", 3, "uses the key")

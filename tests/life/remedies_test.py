@@ -61,7 +61,7 @@ class RemediesTest(RackTest):
             host.power_off()
         until(lambda: first.members("failed"), places(others))
         said = first.says("status --check", 3, "permanently gone")
-        remedy = said.rsplit("permanently gone, run: muster ", 1)[1]
+        remedy = said.rsplit("permanently gone, run: muster ", 1)[1].split(" manual: ")[0]
         first.says(remedy, 0, "n2: marked as left", "n3: marked as left")
         first.says("status --check", 0, "the only live member")
         first.says("force-leave 'n*' --prune", 0, "n2: removed", "n3: removed")
@@ -222,7 +222,7 @@ class RemediesTest(RackTest):
         assert stranger.returncode == 0, stranger
         assert "run this command with sudo" in stranger.stderr, stranger
         flags = ["--http=127.0.0.1:7980", f"--http-tokens={tokens}"]
-        sh(check(*flags).stderr.split("run: sudo ")[1])
+        sh(check(*flags).stderr.split("run: sudo ")[1].splitlines()[0])
         assert check(*flags).returncode == 0, check(*flags)
 
     def test_a_file_of_another_user_is_not_taken(self):

@@ -19,7 +19,7 @@ using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-struct Case {
+struct ForeignKeyCase {
   KeyScope scope;
   const char* page;
   const char* keys;        // separated by spaces
@@ -32,7 +32,7 @@ constexpr KeyScope kCheck = KeyScope::kCheck;
 constexpr char kSerf[] = "from-serf.md";
 constexpr char kConsul[] = "from-consul.md";
 
-constexpr Case kCases[] = {
+constexpr ForeignKeyCase kForeignKeyCases[] = {
     // Every key of Serf.
     {kTop, kSerf, "node_name", "name"},
     {kTop, kSerf, "role tags", "tags"},
@@ -102,7 +102,7 @@ constexpr Case kCases[] = {
 };
 
 TEST(ForeignKeysTest, AHintNamesTheEquivalentAndThePage) {
-  for (const Case& c : kCases) {
+  for (const ForeignKeyCase& c : kForeignKeyCases) {
     for (const absl::string_view each : absl::StrSplit(c.keys, ' ')) {
       const std::string key(each);
       SCOPED_TRACE(key);
@@ -121,7 +121,7 @@ TEST(ForeignKeysTest, AHintNamesTheEquivalentAndThePage) {
 TEST(ForeignKeysTest, EachEquivalentOfATopLevelKeyExists) {
   std::set<std::string> known = {"", "tags", "handler", "service", "check"};
   for (const Option& option : AllOptions()) known.insert(std::string(option.flag).substr(2));
-  for (const Case& c : kCases) {
+  for (const ForeignKeyCase& c : kForeignKeyCases) {
     EXPECT_TRUE(c.scope != kTop || known.contains(c.equivalent)) << c.equivalent;
   }
 }

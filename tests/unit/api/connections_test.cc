@@ -115,7 +115,7 @@ TEST_F(ConnectionsTest, ACommandPassesProgramsThatDoNotReadTheirAnswers) {
   EXPECT_EQ(Ask(Add(Owner(2)))->stage, Stage::kShort);
   const Connection* const command = Ask(Add(Owner(3)));
   connections_.DropLate(now_ + limits_.queue_for);
-  EXPECT_TRUE(IsRefused(program, "4 requests"));
+  EXPECT_TRUE(IsRefused(program, "4 concurrent requests"));
   EXPECT_EQ(command->stage, Stage::kShort);
   EXPECT_EQ(slow[0]->stage, Stage::kDropped);
   EXPECT_EQ(slow[1]->stage, Stage::kShort);
