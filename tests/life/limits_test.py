@@ -101,7 +101,7 @@ def rows_of_other_files():
         "Certificate and key files named in a Redis URL | 16 MiB each": [],
         "Payload of `muster send NAME -` | 64 KiB, or 1 MiB if retained": [
             ("", "send a - </dev/zero", "limit is 65536"),
-            ("", "send a - --key k --retain </dev/zero", "most 1048576")],
+            ("", "send a - --key k --retain </dev/zero", "limit is 1048576")],
         "Template for `muster feed` | 64 MiB": [
             (SPARSE, TEMPLATE, "64 MiB"), ("", TEMPLATE.replace("./input", "/dev/zero"), "64 MiB")],
         "Placeholders in a template | 100,000": [
