@@ -54,7 +54,7 @@ class ReadinessTest(RackTest):
     def test_a_new_host_is_ready_when_it_has_the_values(self):
         first, second = self.start_fetching()
         assert reasons(first) == []
-        second.says("status --check", 3, "still synchronizing")
+        second.says("status --check", 3, "still fetching")
         second.says("wait --for agree --timeout 1s", 4, "still synchronizing")
         second.drop()
         until(lambda: reasons(second), [])

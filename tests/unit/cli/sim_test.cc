@@ -198,7 +198,9 @@ TEST(SimTest, AnEventWithoutEffectIsTold) {
                                   "do = \"resume\"\nmembers = \"n4\"\n");
   const Ran ran = Simulate(options);
   EXPECT_EQ(ran.exit, ExitCode::kOk);
-  EXPECT_NE(ran.talk.find("event had no effect: 1.000s: n4"), std::string::npos) << ran.talk;
+  EXPECT_NE(ran.talk.find("event had no effect: 1.000s: 'resume' does not apply to n4"),
+            std::string::npos)
+      << ran.talk;
 }
 
 TEST(ExplainTest, EveryFigureComesWithItsFormula) {
