@@ -52,7 +52,7 @@ constexpr ForeignKeys kTopKeys[] = {
     {kSerf, "snapshot_path tags_file", "data-dir",
      R"(write data-dir = "/var/lib/muster"; the agent saves its peers and tags there)"},
     {kSerf, "encrypt_key keyring_file", "key-file",
-     R"(put the encryption keys in a file, one per line, and write key-file = "/var/lib/muster/keys")"},
+     R"(put the keys in a file, one per line, and write key-file = "/var/lib/muster/keys")"},
     {kConsul, "encrypt", "key-file",
      R"(put the encryption key in a file, and write key-file = "/var/lib/muster/keys")"},
     {kConsul, "encrypt_verify_incoming encrypt_verify_outgoing", "encryption",
