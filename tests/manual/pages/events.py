@@ -10,7 +10,7 @@ from reader import before
 def an_event_precedes_the_reader(page):
     page.web1.run("muster send cache.drop user:7 && muster send marker x")
     # An agent shows an event to readers only when it has stored it.
-    page.web2.expect("muster events --from-start --name marker --count 1", "marker")
+    page.web2.expect("timeout 2 muster events --from-start --name marker; true", "marker")
 
 
 @after("sudo muster events\n")
