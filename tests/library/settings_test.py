@@ -70,7 +70,9 @@ class SettingsTest(LibraryTest):
         logged = len(self.host.log())
         agent = self.host.launch(only=[f"--{each}" for each in self.whole(settings)])
         self.assertNotEqual(agent.wait(agents.DEADLINE), 0)
-        self.assertEqual(self.host.log()[logged:].partition("error: ")[2], f"{error.text}\n")
+        # Only the agent adds a link to the manual.
+        printed = self.host.log()[logged:].partition("error: ")[2].partition("  manual: ")[0]
+        self.assertEqual(printed, f"{error.text}\n")
         self.assertTrue(error.cause)
         self.assertIn("\n  try: ", error.text)
         return error
