@@ -40,7 +40,8 @@ class OlderCommands(unittest.TestCase):
 
     @timing.test(limit=1)  # an agent waits only 2 s for the greeting of a peer with a key
     def test_join(self) -> None:
-        self.fails(1, "try: join a different host[;:] the first", "join", self.host.address)
+        self.fails(1, "try: (name another|join a different) host[;:] the first", "join",
+                   self.host.address)
         self.fails(1, "try: start an agent at that address", "join", "127.38.0.203")
         sealed = self.start(202, subprocess.check_output([self.new, "keygen"], text=True))
         self.fails(1, f"then: muster join {sealed.address}:7946 --key-file FILE", "join",

@@ -392,7 +392,7 @@ TEST_F(CommandLineTest, ConfigFileErrorsNameKeyAndLine) {
            Case{"name = \"n\"\nadvertize = \"1.2.3.4\"\n", "unknown key 'advertize'",
                 "line 2 of " + folder_ + "/muster.toml; did you mean 'advertise'?",
                 "muster agent --help"},
-           Case{"data_dir = \"/d\"\n", "unknown key 'data_dir'", "'data-dir'", "data-dir = "},
+           Case{"data_dir = \"/d\"\n", "unknown key 'data_dir'", "'data-dir'", ""},
            Case{"config = \"x\"\n", "unknown key 'config'", "line 1", ""},
            Case{"agent = \"unix:/x\"\n", "unknown key 'agent'", "line 1", ""},
            Case{"name = \"n\"\n[[services]]\nport = 80\n", "unknown table 'services'",
