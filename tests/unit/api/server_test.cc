@@ -336,6 +336,9 @@ TEST_F(ServerTest, AHandOverRefusesNobody) {
   server_->HandOver([&](const Server::Sockets& handed) { sockets = handed; });
   // The old server still answers this client, and the next one those that come now.
   accepted.Send("GET /v1/health/live HTTP/1.1\r\nHost: x\r\n\r\n");
+  // It does so even if the process stalls until the time for last requests is over.
+  for (const TimePoint end = first_->now() + Duration::Millis(100); first_->now() < end;) {
+  }
   loop_.RunClient(
       [&] { EXPECT_NE(accepted.ReadUntil("}").find("\"live\":true"), std::string::npos); });
   RawClient waiting(folder_.socket());
