@@ -47,11 +47,17 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
               "that is up"};
     case wire::JoinVerdict::kUnreachable: {
       const std::string ip = own.address.IpToString(), seen = answer.seen_as.IpToString();
+      if (seen == ip) {
+        return {errors::kNotReachable,
+                "the peer gets no response at this agent's advertised address " +
+                    own.address.ToString(),
+                "allow UDP and TCP traffic to that port"};
+      }
       return {errors::kNotReachable,
               "this agent advertises " + ip + ", but the peer sees it as " + seen +
                   " and gets no response at " + own.address.ToString(),
-              "allow UDP and TCP traffic to that port" +
-                  (seen == ip ? "" : "; if others cannot use " + ip + ", set --advertise " + seen)};
+              "allow UDP and TCP traffic to that port; if others cannot use " + ip +
+                  ", set --advertise " + seen};
     }
     case wire::JoinVerdict::kOther:
       return {errors::kPeerNewer,
