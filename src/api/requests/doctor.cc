@@ -75,6 +75,12 @@ struct Patient {
     const auto found = std::ranges::find(standing.findings, rank, &standing::Finding::rank);
     return found == standing.findings.end() ? nullptr : &*found;
   }
+  // Whether each test had the same result over UDP as over TCP.
+  bool DoTransportsAgree() const {
+    return std::ranges::all_of(checkup.peers, [](const Peer& peer) {
+      return peer.gets_udp == peer.gets_tcp && peer.reaches_udp == peer.reaches_tcp;
+    });
+  }
   // Its silence to the question of the checkup proves nothing.
   bool IsOlder(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
@@ -182,7 +188,9 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
   const std::string finding =
       absl::StrCat(found, "; ", List(subject.Names([](const Peer& p) { return !p.has_answered; })),
                    " responded to probes, but not to the connectivity test");
-  if (!is_udp || subject.Find(Rank::kUnreachable) != nullptr) return Skipped(finding);
+  if (!is_udp || subject.Find(Rank::kUnreachable) != nullptr) {
+    return Skipped(finding + ", so it is unknown whether they can reach this agent");
+  }
   const auto foreign = subject.Names(
       [&subject](const Peer& p) { return !p.has_answered && subject.HasOtherIpVersion(p); });
   if (!foreign.empty()) {
@@ -222,7 +230,8 @@ std::string RemedyForPath(const Patient& subject, const char* transport, bool Pe
   const auto silent = subject.Names([](const Peer& p) { return !p.gets_udp && !p.gets_tcp; });
   return absl::StrCat(
       silent.empty() ? "" : "check that the agent is running on " + List(silent) + "; ", "open ",
-      transport, " port ", absl::StrJoin(ports, " and "),
+      subject.DoTransportsAgree() ? "UDP and TCP" : transport, " port ",
+      absl::StrJoin(ports, " and "),
       " in both directions, on both hosts and in any firewall between them");
 }
 
@@ -242,6 +251,12 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
     if (gets == &Peer::gets_udp && (subject.status.notes & wire::kPartlyReachable) != 0) {
       return Wrong(absl::StrCat(found, "; other members cannot reach it directly"),
                    "run 'muster reachability' on this host to list them");
+    }
+    // No response to the test can arrive at a closed port, but the agent has other evidence.
+    if (const auto* closed = subject.Find(Rank::kUnreachable); closed != nullptr && answered == 0) {
+      return Wrong(absl::StrCat("this agent reaches ", Members(asked), " over ", transport,
+                                ", but no member reaches it"),
+                   closed->remedy);
     }
     return answered == asked ? Ok(found) : SilentPeers(subject, found, gets == &Peer::gets_udp);
   }
@@ -417,6 +432,7 @@ CheckAnswer CheckEncryption(const Patient& subject) {
                  "list them with 'muster keys list', and restart each with the key file and "
                  "--encryption=accept");
   }
+  // `muster doctor` moves the prefix "warning: " to its result column.
   if (state.mode == "off")
     return Ok("warning: encryption is off, so anyone on the network can control this agent");
   if (state.mode == "accept") {
@@ -491,19 +507,17 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
   const StatusView status = backend.status();
   const Patient subject{backend,     checkup,         status,
                         certificate, backend.Judge(), FindLostZones(backend, status)};
+  const CheckAnswer udp = CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp);
+  CheckAnswer tcp = CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp);
+  // If the same links fail over both transports, that is one problem with one remedy.
+  if (tcp.result == "wrong" && subject.DoTransportsAgree()) tcp.symptom = true;
   const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
-      {"cluster", CheckJoin(subject)},
-      {"udp", Ranked(Rank::kLinks, CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp))},
-      {"tcp", Ranked(Rank::kLinks, CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp))},
-      {"address", CheckAddress(subject)},
-      {"clock", CheckClock(subject)},
-      {"descriptors", CheckDescriptors(subject)},
-      {"neighbours", CheckNeighbours(subject)},
-      {"disk", CheckDisk(subject)},
-      {"datastore", CheckDatastore(subject)},
-      {"versions", CheckVersions(subject)},
-      {"encryption", CheckEncryption(subject)},
-      {"certificate", CheckCertificate(subject)},
+      {"cluster", CheckJoin(subject)},          {"udp", Ranked(Rank::kLinks, udp)},
+      {"tcp", Ranked(Rank::kLinks, tcp)},       {"address", CheckAddress(subject)},
+      {"clock", CheckClock(subject)},           {"descriptors", CheckDescriptors(subject)},
+      {"neighbours", CheckNeighbours(subject)}, {"disk", CheckDisk(subject)},
+      {"datastore", CheckDatastore(subject)},   {"versions", CheckVersions(subject)},
+      {"encryption", CheckEncryption(subject)}, {"certificate", CheckCertificate(subject)},
       {"zones", CheckZones(subject)},
   };
   DoctorAnswer answer;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <vector>
 
@@ -33,6 +34,13 @@ std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) 
   for (const api::CheckAnswer& check : Sorted(answer.checks)) {
     if (check.symptom.value_or(false)) {
       table.AddRow({check.name, {"symptom", Paint::kFaint}, check.finding});
+      continue;
+    }
+    // The API has no result for a risk that is not a fault, so the agent marks it in the text.
+    if (constexpr std::string_view kPrefix = "warning: ";
+        check.result == "ok" && check.finding.starts_with(kPrefix)) {
+      table.AddRow(
+          {check.name, {"warning", Paint::kWarning}, check.finding.substr(kPrefix.size())});
       continue;
     }
     table.AddRow({check.name, {check.result, PaintOfCheck(check.result)}, check.finding});

@@ -103,7 +103,8 @@ TEST_F(DiagnosisTest, Cluster) {
 TEST_F(DiagnosisTest, APartitionExplainsTheFailedProbes) {
   for (Inquiries::Peer& peer : checkup_.peers) peer = {peer.id};
   backend_.status_view.notes = wire::kNoUdp;
-  EXPECT_FALSE(Of("udp").symptom || Of("tcp").symptom);
+  EXPECT_TRUE(!Of("udp").symptom && Of("tcp").symptom) << "the same links fail over both";
+  ExpectWrong("udp", "no response from n2, n3", "open UDP and TCP port 7946");
   backend_.status_view.own.is_isolated = true;
   backend_.doubt_now = {"nobody answers", "check the network", backend_.now()};
   EXPECT_TRUE(Of("udp").symptom && Of("tcp").symptom && !Of("cluster").symptom);
@@ -124,6 +125,7 @@ TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
   EXPECT_EQ(Of("tcp").result, "ok");
   checkup_.peers[1].reaches_tcp = false;
   ExpectWrong("tcp", "n3 cannot reach this agent", "open TCP port 7946");
+  EXPECT_FALSE(Of("udp").symptom || Of("tcp").symptom) << "different links fail";
 }
 
 TEST_F(DiagnosisTest, APeerThatAnswersOnlyProbesIsNamed) {

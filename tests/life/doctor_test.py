@@ -1,0 +1,30 @@
+"""How `muster doctor` reports and counts network problems."""
+
+from rack import RackTest
+
+GOSSIP_PORT = ("udp dport 7946", "tcp dport 7946")
+
+
+class DoctorTest(RackTest):
+    def test_a_closed_gossip_port_is_one_problem(self) -> None:
+        *_, host = self.rack.start(3)
+        host.drop(*GOSSIP_PORT)
+        host.says("doctor", 3, "address wrong", "udp symptom", "tcp symptom", " 1 problem")
+
+    def test_links_that_fail_over_both_transports_are_one_problem(self) -> None:
+        _, host = self.rack.start(2)
+        host.drop("iif eth0")
+        host.says("doctor", 3, "udp wrong", "open UDP and TCP port", "tcp symptom", " 1 problem")
+
+    def test_a_join_error_for_a_closed_port_does_not_blame_the_address(self) -> None:
+        self.rack.start(1)
+        host = self.rack.add()
+        host.drop(*GOSSIP_PORT)
+        host.start()
+        said = host.says("doctor", 3, f"advertised address {host.ip}:7946", " 1 problem")
+        self.assertNotIn("sees it as", said)
+
+    def test_disabled_encryption_is_a_warning(self) -> None:
+        [host] = self.rack.start(1)
+        host.says("doctor", 0, "encryption warning encryption is off", "no problem found")
+        host.says("doctor -o json", 0, '"name":"encryption","result":"ok"')
