@@ -26,6 +26,14 @@ def replace(host, key, flags=""):
 
 
 class KeysTest(RackTest):
+    def test_members_without_a_key_count_as_responding(self) -> None:
+        self.rack.start(2)
+        key = subprocess.check_output([self.rack.program, "keygen"], text=True)
+        path = write(f"{self.rack.folder}/keys", key, 0o600)
+        host = self.rack.add(f"--key-file={path}", "--encryption=accept")
+        host.start()
+        host.says("keys list", 0, "3 of 3 members responded, 2 of them without a key")
+
     def test_a_rotation_names_rebooting_hosts_and_its_remedy_brings_them_back(self):
         old = subprocess.check_output([self.rack.program, "keygen"], text=True)
         for _ in range(4):

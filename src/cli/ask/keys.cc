@@ -51,20 +51,22 @@ std::string UnsavedNames(const api::KeysAnswer& answer) {
 
 std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
   Table table = {"MEMBER", "SENDS WITH", "KEYS"};
-  size_t answers = 0;
+  size_t answers = 0, keyless = 0;
   for (const api::KeysMember& member : answer.members) {
     const std::string name = member.name.empty() ? member.id : member.name;
-    if (member.keys.empty()) {
-      table.AddRow({name,
-                    "-",
-                    {member.encryption == "off" ? "no key" : "no response (" + member.status + ")",
-                     Paint::kWarning}});
-    } else {
+    if (!member.keys.empty()) {
       table.AddRow({name, member.sends_with, absl::StrJoin(member.keys, " ")});
       ++answers;
+    } else if (member.encryption == "off") {
+      table.AddRow({name, "-", {"no key", Paint::kWarning}});
+      ++answers;
+      ++keyless;
+    } else {
+      table.AddRow({name, "-", {"no response (" + member.status + ")", Paint::kWarning}});
     }
   }
   std::string summary = absl::StrCat(answers, " of ", answer.members.size(), " members responded");
+  if (keyless > 0) absl::StrAppend(&summary, ", ", keyless, " of them without a key");
   for (const std::string& point : answer.open.value_or(std::vector<std::string>())) {
     summary += "\nwarning: " + TerminalSafe(point);
   }
