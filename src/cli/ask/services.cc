@@ -60,7 +60,7 @@ Paint PaintOfService(const std::string& status) {
 }
 
 std::string SummaryOf(const Services& answer) {
-  std::string summary = CountByStatus(answer.services, "service", model::kServiceStatuses);
+  std::string summary = CountByStatus(answer.services, "instance", model::kServiceStatuses);
   if (!answer.near) return summary;
   const std::string zone = answer.near->zone.empty() ? "none" : TerminalSafe(answer.near->zone);
   const std::vector<std::string>& everywhere = answer.near->everywhere;
@@ -144,7 +144,7 @@ Outcome WatchServices(Context& context, const std::string& path) {
     const auto table = [&, rows = Sorted(now.services)](size_t shown) {
       return TableOf(context, std::span(rows).first(shown)).Render(output, "", Table::Fit::kScreen);
     };
-    return WatchScreen{SummaryOf(now), "service", now.services.size(), table};
+    return WatchScreen{SummaryOf(now), "instance", now.services.size(), table};
   });
 }
 
@@ -182,7 +182,7 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
   return Failure{
       errors::kNotAsExpected,
-      absl::StrCat("expected ", Counted(*options.expect, "service"), ", found ", count), "",
+      absl::StrCat("expected ", Counted(*options.expect, "instance"), ", found ", count), "",
       absl::StrCat("muster wait --for 'service=",
                    options.glob.empty() || options.glob.find_first_of("*?[") != std::string::npos
                        ? "NAME"
@@ -230,8 +230,8 @@ CommandDef ServicesCommand() {
         &values->tags},
        {"--member", "NAME", "only services on the member with this name or address",
         &values->member},
-       {"--count", "", "print only the number of services", &values->count},
-       {"--expect", "N", "exit code 3 unless exactly N services are listed",
+       {"--count", "", "print only the number of instances", &values->count},
+       {"--expect", "N", "exit code 3 unless exactly N instances are listed",
         CountSetter(&values->expect)},
        {"-w,--watch", "", "keep running, and print every change", &values->watch}},
       RunServices,

@@ -45,7 +45,7 @@ std::string SummaryOfAll(const api::ClusterStatusAnswer& all) {
       Counted(std::ssize(all.members), "member"), ": ", all.answered, " answered, ", all.ready,
       " ready     * this agent\nTotals",
       left_out.empty() ? "" : " without " + TerminalSafe(ListNames(left_out, kLeftOutNamesMax)),
-      ": ", all.sums.services_up, " of ", Counted(all.sums.services, "service"),
+      ": ", all.sums.services_up, " of ", Counted(all.sums.services, "service instance"),
       " up; traffic out ", FormatBytes(all.sums.bytes_out), ", in ",
       FormatBytes(all.sums.bytes_in));
 }

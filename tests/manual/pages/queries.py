@@ -38,4 +38,4 @@ def all_are_ready(page):
 @after("sudo muster status --all")
 def each_host_has_a_row(page):
     assert_rows(page, "web-1 * alive", "web-2 alive", "web-3 alive",
-                "3 members: 3 answered, 3 ready", "Totals: 0 of 0 services up")
+                "3 members: 3 answered, 3 ready", "Totals: 0 of 0 service instances up")

@@ -74,7 +74,7 @@ TEST_F(MemberByAddressTest, OtherCommandsTakeItToo) {
   agent_.On("GET /v1/members/b/why", R"({"name":"b","cause":"b failed"})");
   EXPECT_EQ(OutputOf("why 10.0.0.2:7947"), "b failed\n");
   agent_.On("GET /v1/services?member=new", R"({"services":[]})");
-  EXPECT_EQ(OutputOf("services --member 10.0.0.1"), "0 services\n");
+  EXPECT_EQ(OutputOf("services --member 10.0.0.1"), "0 instances\n");
   EXPECT_EQ(OutputOf("wait --for failed=10.0.0.2:7947 -o name"), "b\n");
   agent_.On("GET /v1/history", "[]");
   EXPECT_EQ(OutputOf("history 10.0.0.1 -o json"), "[]\n");

@@ -271,7 +271,7 @@ TEST_F(StatusOfAllTest, AMemberThatWasNotUpHasARowButIsNoError) {
             "b     alive   0.10.0   3s ago   no     2       0/1       500 B   10 B  isolated\n"
             "a     failed  0.9.0    -        -      -       -         -       -\n"
             "3 members: 2 answered, 1 ready     * this agent\n"
-            "Totals without a: 2 of 3 services up; traffic out 2.5 kB, in 30 B\n");
+            "Totals without a: 2 of 3 service instances up; traffic out 2.5 kB, in 30 B\n");
   EXPECT_EQ(agent_.requests(), (Words{"GET /v1/status", "GET /v1/status/all?timeout=5000ms"}));
   EXPECT_EQ(OutputOf("status --all -o name"), "a\nb\nc\n");
   EXPECT_EQ(CountOf(OutputOf("status --all -o jsonl"), "}\n"), 3u);

@@ -37,7 +37,7 @@ TEST_F(ServicesTest, ProblemsComeFirst) {
             "api      web-2   10.0.1.2:8080   draining  3s     zone=a\n"
             "web      web-2   10.0.1.2:8080   up        3s     zone=a\n"
             "web      web-10  10.0.1.10:8080  up        3s     zone=a\n"
-            "4 services: 2 up, 1 draining, 1 down\n");
+            "4 instances: 2 up, 1 draining, 1 down\n");
   Run("services -o wide --no-headers");
   EXPECT_TRUE(out_.starts_with("web  web-3   10.0.1.3:8080   down      3s  exit code 3  zone=a\n"))
       << out_;
@@ -63,14 +63,14 @@ TEST_F(ServicesTest, TheAgentFilters) {
   EXPECT_EQ(Run("services w* --status=up,down --tag=a=b|c --tag=d=e --member=n1"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(),
             "GET /v1/services?name=w%2A&status=up%2Cdown&member=n1&tag=a%3Db%7Cc&tag=d%3De");
-  EXPECT_EQ(out_, "0 services\n");
+  EXPECT_EQ(out_, "0 instances\n");
 }
 
 TEST_F(ServicesTest, CountAndExpect) {
   agent_.On(kPath, Body({kWeb2, kApi}));
   EXPECT_EQ(OutputOf("services --count --expect=2"), "2\n");
   EXPECT_EQ(Run("services --count --expect=3"), ExitCode::kNoMatch);
-  EXPECT_TRUE(HasPart(err_, "expected 3 services, found 2"));
+  EXPECT_TRUE(HasPart(err_, "expected 3 instances, found 2"));
   EXPECT_EQ(Run("services --expect=3 --watch"), ExitCode::kUsage);
 }
 
@@ -88,7 +88,7 @@ TEST_F(ServicesTest, WatchOnATerminalIsAScreen) {
   agent_.On(kPath, Reply{.body = Body({kWeb2, kDown}), .waits = true});
   terminal_.stdout_is_terminal = true;
   EXPECT_EQ(Run("services --watch --timeout=10s --color=never"), ExitCode::kTimedOut);
-  EXPECT_TRUE(HasPart(out_, "2 services: 1 up, 1 down\x1b[K\nSERVICE"));
+  EXPECT_TRUE(HasPart(out_, "2 instances: 1 up, 1 down\x1b[K\nSERVICE"));
 }
 
 TEST_F(ServicesTest, OtherCommandsHaveNoAddresses) {
