@@ -203,3 +203,12 @@ class LimitsTest(RackTest):
             capture_output=True, text=True, timeout=DEADLINE, check=True)
         assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
         assert "like IP addresses: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr
+
+    def test_a_hosts_file_warns_about_names_that_differ_only_in_case(self) -> None:
+        first, second = self.rack.start(2)
+        # 'N2' has the same address as the member 'n2', so it changes no lookup.
+        for host, name in (first, "web"), (second, "Web"), (second, "N2"):
+            assert host.get(f"/v1/services/{name}:80", "PUT", "{}").get("status") == "up"
+        first.says("services", 0, "3 instances: 3 up")
+        first.says("feed hosts --service '*' --to - --once", 0, "10.22.0.1 n1 web",
+                   "share their addresses: 'Web', 'web';")

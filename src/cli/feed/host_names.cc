@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -66,23 +67,41 @@ bool HostNames::Admit(const std::string& name, const Instance& instance) {
     reserved_.insert(name);
     return false;
   }
-  if (allows_dots_ || name.find('.') == std::string::npos) return true;
-  dotted_.insert(name);
-  return false;
+  if (!allows_dots_ && name.find('.') != std::string::npos) {
+    dotted_.insert(name);
+    return false;
+  }
+  admitted_[AsResolversReadIt(name)][name].insert(instance.address.WithPort(0));
+  return true;
 }
 
 std::string HostNames::Warning() const {
-  std::string text;
+  std::vector<std::string> parts;
   if (!reserved_.empty()) {
-    text = absl::StrCat(
+    parts.push_back(absl::StrCat(
         "these names are omitted, because they are reserved on this host or look like IP "
         "addresses: ",
-        QuotedNames(reserved_), "; rename these members or services");
+        QuotedNames(reserved_), "; rename these members or services"));
   }
-  if (dotted_.empty()) return text;
-  return absl::StrCat(text, text.empty() ? "" : ". Also, ", "names such as '", *dotted_.begin(),
-                      "' are omitted, because they could override the names of other hosts; use "
-                      "--allow-dots to include them");
+  if (!dotted_.empty()) {
+    parts.push_back(
+        absl::StrCat("names such as '", *dotted_.begin(),
+                     "' are omitted, because they could override the names of other hosts; use "
+                     "--allow-dots to include them"));
+  }
+  std::set<std::string> merged;
+  for (const auto& [name, spellings] : admitted_) {
+    const std::set<Address>& first = spellings.begin()->second;
+    const auto is_same = [&first](const auto& each) { return each.second == first; };
+    if (std::ranges::all_of(spellings, is_same)) continue;
+    for (const auto& [spelling, addresses] : spellings) merged.insert(spelling);
+  }
+  if (!merged.empty()) {
+    parts.push_back(absl::StrCat(
+        "resolvers ignore case and trailing dots, so these names share their addresses: ",
+        QuotedNames(merged), "; rename these members or services"));
+  }
+  return absl::StrJoin(parts, ". Also, ");
 }
 
 }  // namespace muster::cli

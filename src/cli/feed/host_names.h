@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -20,7 +21,7 @@ class HostNames {
   bool IsOwnName(std::string_view name) const;
   // `name` is that of the instance's member, or of its service.
   bool Admit(const std::string& name, const Instance& instance);
-  // Of the names that were left out. Empty: there are none.
+  // Of the names that were left out, or that resolvers cannot tell apart. Empty: there are none.
   std::string Warning() const;
 
  private:
@@ -28,6 +29,8 @@ class HostNames {
   const std::string own_id_;
   const bool allows_dots_;
   std::set<std::string> reserved_, dotted_;
+  // The addresses of each spelling, by the name that resolvers see.
+  std::map<std::string, std::map<std::string, std::set<Address>>> admitted_;
 };
 
 }  // namespace muster::cli
