@@ -390,7 +390,7 @@ std::vector<Failure> Parser::ApplyFile() {
     }
   }
   Result<ConfigFile> file = ReadConfigFile(path, settings);
-  settings_->is_file_unread = !file.ok();
+  settings_->is_file_unread = !file.ok() || file->is_foreign;
   if (!file.ok()) {
     Failure failure = WithSudo(file.failure(), global_.output.sudo);
     if (failure.Is(errors::kNoSuchFile)) {

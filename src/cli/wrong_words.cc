@@ -1,12 +1,14 @@
 #include "src/cli/wrong_words.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <span>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -69,6 +71,9 @@ constexpr WrongCommand kWrongCommands[] = {
      {"Muster has zones instead of datacenters; a member's zone is its tag 'zone'", kFromConsul}},
     {"list|ls|get|show|catalog members|member|nodes|node|hosts|peers", "members"},
     {"catalog nodes", "services"},
+    {"members -service|--service",
+     "services",
+     {"'services' lists the members that offer a service"}},
     {"members|nodes|node|cluster list|ls", "members"},
     {"watch|top", "members --watch"},
     {"watch -type|--type nodes", "members --watch", kWatchNote, false},
@@ -507,6 +512,7 @@ std::string Translation::MeantBy(const std::string& flag) {
 void Translation::TakeFlag(const std::string& arg) {
   const size_t equals = arg.find('=');
   const std::string flag = arg.substr(0, equals);
+  const size_t earlier_hints = hints_.size();
   const Args meant = Parts(MeantBy(flag), ' ');
   if (meant.empty() || is_blocked_) return;
   const OptionDef* const def = FlagIn(defs_, meant[0]);
@@ -526,6 +532,18 @@ void Translation::TakeFlag(const std::string& arg) {
   std::string value = equals == std::string::npos ? args_[next_++] : arg.substr(equals + 1);
   if (is_argument) result_.push_back(value);
   if (def == nullptr) return;
+  if (meant.back().ends_with(":%")) {
+    int port = 0;
+    if (!absl::SimpleAtoi(value, &port) || port > UINT16_MAX) {
+      return Block("unknown flag '" + flag + "'", {"use % IP:PORT"}, meant[0]);
+    }
+    // In Consul, such a port disables the listener.
+    if (port <= 0) {
+      result_.pop_back();
+      hints_.resize(earlier_hints);
+      return AddHint({"this listener is disabled unless you set %"}, meant[0]);
+    }
+  }
   if (has_pattern) value.insert(0, meant.back(), 0, meant.back().size() - 1);
   if (def->flag() == "--tag" && flag != "--tag" && value.find('=') == std::string::npos) {
     // Consul writes metadata as KEY:VALUE, and its tags have no value.

@@ -70,6 +70,12 @@ class ConfigReportsTest(RackTest):
         return [int(re.search(rf"\nmuster_config_{name} (\d+)", text)[1])
                 for name in ("reload_failed", "restart_failed", "restart_pending")]
 
+    def test_a_serf_file_causes_no_warnings_about_default_settings(self) -> None:
+        write(self.config, '{"node_name": "a", "encrypt_key": "b"}')
+        code, said = self.host.run(f"config check {self.config} -o json")
+        self.assertEqual((code, json.loads(said)["warnings"]), (1, []))
+        self.assertIn("'node_name' must be converted", said)
+
     def test_each_unread_entry_of_the_config_folder_is_named(self):
         (self.folder / "shop").mkdir()
         for name in *UNREAD[:-1], "shop/web.toml", *BACKUPS:

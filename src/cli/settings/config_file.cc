@@ -148,6 +148,7 @@ Result<ConfigFile> ExplainForeignFile(const ConfigSource& source,
   if (!json.ok()) return not_toml;
   ConfigFile file;
   file.source = source;
+  file.is_foreign = true;
   file.Report(0, {errors::kBadConfigFile, "this file is not valid TOML: " + source.path,
                   "it looks like a JSON config file for Serf or Consul",
                   "convert it to TOML; to list the equivalent keys, run: muster config check " +

@@ -33,6 +33,7 @@ struct ConfigFile {
   bool has_too_many_problems() const;
 
   ConfigSource source;
+  bool is_foreign = false;        // it is for Serf or Consul, so no setting was read from it
   std::vector<ConfigItem> items;  // in the order of the file
   std::vector<agent::HandlerConfig> handlers;
   std::vector<member::ServiceConfig> services;

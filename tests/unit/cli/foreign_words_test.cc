@@ -76,6 +76,9 @@ constexpr ForeignLine kConsulLines[] = {
     {"agent -dns-port=8600 -domain=consul -alt-domain a",
      "agent --dns 127.0.0.1:8600 --dns-domain consul --dns-domain a"},
     {"agent -http-port 7980", "agent --http 127.0.0.1:7980", "port 8500", "from-consul.md"},
+    {"agent -http-port -1", "agent", "disabled unless you set --http", "from-consul.md"},
+    {"agent -dns-port=-1 -node a", "agent --name a", "disabled unless you set --dns"},
+    {"agent -dns-port=70000", "agent --help", "--dns IP:PORT"},
     {"agent -log-json -log-file=/a -log-rotate-bytes=1 -log-rotate-duration=1h "
      "-log-rotate-max-files=1",
      "agent --log-format json --log-file /a", "", "from-consul.md"},
@@ -148,6 +151,8 @@ constexpr ForeignLine kConsulLines[] = {
 };
 
 constexpr ForeignLine kGuessedLines[] = {
+    {"members --service web", "services web", "offer a service"},
+    {"members --status alive -service=web", "services web --status up"},
     {"datastore", "presence list"},
     {"datastore list", "presence list"},
     {"datastore purge a", "presence purge a"},
