@@ -4,12 +4,14 @@ import json
 import os
 import resource
 import shlex
+import shutil
 import signal
 import socket
 import subprocess
 import sys
 
 from rack import DEADLINE
+from rack import Host
 from rack import RackTest
 from rack import TIMEOUT
 from rack import meet
@@ -298,6 +300,35 @@ class ProgramsTest(RackTest):
         second.start()
         assert waiting.wait(DEADLINE) == 0
         assert first.log().count("waiting up to") == 1
+
+    def test_the_javascript_client_finds_the_agent_of_a_normal_user(self) -> None:
+        home = f"{self.rack.folder}/home"
+        shutil.copytree(f"{os.path.dirname(__file__)}/../../src/js/client", home)
+        sh(f"chown -R 65534:65534 {home}")
+        script = write(f"{home}/name.js", "import { Muster } from './index.js';\n"
+                       "console.log((await new Muster().status()).name);\n")
+        # The mount hides any agent of the machine that runs this test.
+        as_user = ["unshare", "--mount", "sh", "-ec", 'mount -t tmpfs none /var/lib; exec "$@"',
+                   "-", *AS_NOBODY, "env", f"HOME={home}"]
+
+        def start(directory: str) -> Host:
+            host = self.rack.add()
+            host.data = f"{home}/.local/state/{directory}"
+            host.socket = f"{host.data}/agent.sock"
+            host.start(*as_user)
+            return host
+
+        def found() -> str:
+            return subprocess.run([*as_user, "node", script], text=True, timeout=DEADLINE,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+
+        self.assertIn("cannot reach the agent", found())
+        first = start("muster")
+        self.assertEqual(found(), "n1\n")
+        start("muster/127.0.0.1_7946")
+        self.assertIn("several agents are running", found())
+        first.kill()  # its socket stays
+        self.assertEqual(found(), "n2\n")
 
     def test_a_cursor_outlives_a_killed_agent(self):
         sender, host = self.rack.start(2)

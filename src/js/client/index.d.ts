@@ -273,8 +273,8 @@ export class MusterError extends Error {
 export class Muster {
   /**
    * In Node, `agent` is the path of its socket, HOST:PORT or https://HOST:PORT. The default is
-   * MUSTER_AGENT, then /var/lib/muster/agent.sock, then /run/muster/agent.sock. In a browser, it is
-   * the path at your own server: '/muster'.
+   * MUSTER_AGENT, then /var/lib/muster/agent.sock, then /run/muster/agent.sock, then the agent that
+   * the `muster` command finds. In a browser, it is the path at your own server: '/muster'.
    */
   constructor(agent?: string, options?: Options);
   readonly agent: string;

@@ -1,8 +1,11 @@
 // The client for Node. It reaches an agent by its unix socket, or by HTTP.
 
 import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import http from 'node:http';
 import https from 'node:https';
+import net from 'node:net';
+import { join } from 'node:path';
 
 import { Client, MusterError } from './client.js';
 
@@ -29,8 +32,7 @@ function finder(onFound) {
     onFound(agent);
     return answer;
   };
-  return async (...request) => {
-    if (found) return openAt(found, request);
+  const openUsual = async (request) => {
     if (!existsSync(parse(BY_HAND).socketPath)) return openAt(PACKAGED, request);
     try {
       return await openAt(BY_HAND, request);
@@ -40,6 +42,52 @@ function finder(onFound) {
       return openAt(PACKAGED, request);
     }
   };
+  return async (...request) => {
+    if (found) return openAt(found, request);
+    try {
+      // These come first, so that an agent that a user starts does not take over their programs.
+      return await openUsual(request);
+    } catch (error) {
+      if (error.code !== 'unreachable' && error.code !== 'forbidden') throw error;
+      const agent = await searchAgent();
+      if (!agent) throw error;
+      return openAt(agent, request);
+    }
+  };
+}
+
+// Searches the same directories as the `muster` command.
+async function searchAgent() {
+  const { HOME, XDG_RUNTIME_DIR, XDG_STATE_HOME } = process.env;
+  const state = XDG_STATE_HOME?.startsWith('/') ? XDG_STATE_HOME : HOME && `${HOME}/.local/state`;
+  const own = process.geteuid?.() === 0 ? [] : [state, XDG_RUNTIME_DIR];
+  for (const bases of [own.filter((base) => base?.startsWith('/')), ['/var/lib', '/run']]) {
+    const agents = (await Promise.all([...new Set(bases)].map(liveAgents))).flat();
+    if (agents.length === 1) return agents[0];
+    if (agents.length > 1) {
+      throw new MusterError('unreachable', `several agents are running: ${agents.join(', ')}`,
+        { hint: 'set MUSTER_AGENT to one of them' });
+    }
+  }
+  return undefined;
+}
+
+// An agent with a loopback address has its socket in a subdirectory.
+async function liveAgents(base) {
+  const names = await readdir(join(base, 'muster')).catch(() => []);
+  const paths = ['.', ...names].map((name) => join(base, 'muster', name, 'agent.sock'));
+  const live = await Promise.all(paths.map(isListening));
+  return paths.filter((_, i) => live[i]).map((path) => `unix:${path}`);
+}
+
+function isListening(path) {
+  return new Promise((resolve) => {
+    const socket = net.connect(path, () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.on('error', (error) => resolve(error.code === 'EAGAIN')); // its backlog is full
+  });
 }
 
 function opener(agent) {
