@@ -1,16 +1,23 @@
 """Hosts on a switch. Each has a network namespace, so it can lose packets or change its address."""
 
+import collections
 import contextlib
 import ctypes
 import dataclasses
+import fcntl
 import os
+import select
+import struct
 import subprocess
+import threading
+import time
 from collections.abc import Iterable, Iterator
 
 from tests.harness.agents import Failure
 from tests.harness.networks import CLONE_NEWNET
 
 _LIBC = ctypes.CDLL(None, use_errno=True)
+_TUNSETIFF, _IFF_TAP, _IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
 
 
 def sh(script: str) -> None:
@@ -68,6 +75,14 @@ class Namespace:
         if done.returncode:
             raise Failure(f"{command[0]} in {self.name}: {done.stderr}{text}")
 
+    def add_tap(self, name: str) -> int:
+        """Returns the descriptor of a new TAP interface, which exists until that is closed."""
+        with self.entered():
+            tap = os.open("/dev/net/tun", os.O_RDWR)
+            fcntl.ioctl(tap, _TUNSETIFF, struct.pack("16sH22x", name.encode(),
+                                                     _IFF_TAP | _IFF_NO_PI))
+        return tap
+
     def delete(self) -> None:
         subprocess.run(["ip", "netns", "delete", self.name], check=True)
 
@@ -92,6 +107,19 @@ class Switch(Namespace):
             f"ether type ip {drop.match} drop" for drop in drops), "}", "}")
 
 
+def _forward(ends: tuple[int, int], delay: float, stop: threading.Event) -> None:
+    """Copies each frame to the other TAP interface after `delay` seconds."""
+    frames: collections.deque[tuple[float, int, bytes]] = collections.deque()
+    while not stop.is_set():
+        wait = max(0, frames[0][0] - time.monotonic()) if frames else 0.1
+        for end in select.select(ends, [], [], wait)[0]:
+            other = ends[1] if end == ends[0] else ends[0]
+            frames.append((time.monotonic() + delay, other, os.read(end, 65536)))
+        while frames and frames[0][0] <= time.monotonic():
+            _, end, frame = frames.popleft()
+            os.write(end, frame)
+
+
 class Network(Namespace):
     """The network of one host: its interface eth0, with a cable to a port of the switch."""
 
@@ -111,6 +139,23 @@ class Network(Namespace):
 
     def move(self, old: str, new: str) -> None:
         self.ip(f"address del {old}/24 dev eth0", f"address add {new}/24 dev eth0")
+
+    @contextlib.contextmanager
+    def delayed(self, address: str, round_trip: float) -> Iterator[None]:
+        """Replaces the cable with a slow one, without netem. Afterwards, the host has no cable."""
+        self.unplug()
+        ends, stop = (self.add_tap("eth0"), self._switch.add_tap(self._port)), threading.Event()
+        self.ip("link set eth0 up", f"address add {address}/24 dev eth0")
+        self._switch.ip(f"link set {self._port} master br0 up")
+        thread = threading.Thread(target=_forward, args=(ends, round_trip / 2, stop))
+        thread.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            thread.join()
+            for end in ends:
+                os.close(end)
 
     def unplug(self) -> None:
         """For good: no packet leaves the host any more."""

@@ -80,6 +80,10 @@ class Host(agents.AgentHost):
         """Replaces the firewall for what comes in."""
         self._network.drop(*rules)
 
+    def delayed(self, round_trip: float) -> contextlib.AbstractContextManager[None]:
+        """Gives the host a link with this round-trip time, in seconds."""
+        return self._network.delayed(self.ip, round_trip)
+
     def power_off(self):
         self.drop("iif eth0")
         self.kill()

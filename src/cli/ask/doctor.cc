@@ -86,6 +86,9 @@ problem, the command suggests a fix and exits with code 3. A local service that 
 problem, and so does the loss of a zone. The most likely cause is listed first, and problems that
 result from it are marked as symptoms.
 
+The probes allow for a round-trip time of up to 1 s. A slower link looks like a blocked port, so
+compare the result with 'muster ping NAME'.
+
 If the agent runs with --dns, it also looks up this host's name, both on its own DNS port and
 through the system resolver. If the system resolver cannot resolve the name, the suggested fix
 includes a config file for that resolver.

@@ -30,6 +30,17 @@ constexpr int64_t kTripsOfStream = 3;
 // When the ping is repeated, in eighths of the wait for relays. Early, because a burst of loss is
 // short.
 constexpr int64_t kRepeatAt[Flight::kRepeats] = {1, 3};
+// The longest round trip that a join or a user's probe allows for. A join through a hint must still
+// get its rejection within Hints::kAttemptBudget.
+constexpr Duration kRoundTripMax = Duration::Seconds(1);
+
+// The shortest time after which a probe may fail. If a join or a user's probe fails, Muster reports
+// a blocked port, so these cannot assume that the target is as near as the other members.
+Duration LeastWait(const Flight& flight) {
+  const bool is_reported = flight.kind == ProbeKind::kUser || flight.kind == ProbeKind::kJoiner;
+  if (!is_reported || flight.stream_refused) return Duration::Zero();
+  return flight.needs_stream ? kRoundTripMax * kTripsOfStream : kRoundTripMax;
+}
 
 // Such a member loses no packets: it has said why they are missing.
 bool HasNotes(const MemberView* member) {
@@ -339,10 +350,13 @@ void Prober::Run() {
     const bool is_deaf = IsSample(flight->kind) && network_.IsPointless();
     if (AsksAgain(*flight)) {
       AskAgain(*flight);
-    } else if (flight->indirect || flight->direct_only || is_deaf) {
-      Fail(*flight);
-    } else {
+    } else if (!flight->indirect && !flight->direct_only && !is_deaf) {
       GoIndirect(*flight);
+    } else if (const Duration least = LeastWait(*flight);
+               least > Duration::Zero() && flight->sent + least > turn_.now) {
+      flight->deadline = flight->sent + least;
+    } else {
+      Fail(*flight);
     }
   }
   flights_.Sweep(turn_.now);
@@ -391,7 +405,8 @@ void Prober::GoIndirect(Flight& flight, bool may_relay) {
                             !(flight.kind == ProbeKind::kUser && flight.needs_stream);
   if (needs_relays && may_relay) AskRelays(flight, turn_.options.relays);
   flight.first_relays = flight.relay_count;
-  flight.stream = streams_.Open(flight.address, StreamRole::kProbe, kStreamBudget);
+  flight.stream =
+      streams_.Open(flight.address, StreamRole::kProbe, std::max(kStreamBudget, LeastWait(flight)));
   flight.ends_at = flight.deadline;
   if (!AsksAgain(flight)) return;
   flight.deadline = turn_.now + (flight.ends_at - turn_.now) * kRepeatAt[0] / 8;

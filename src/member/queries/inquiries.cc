@@ -245,13 +245,16 @@ bool Inquiries::OnQuestion(const core::AskReport& report) {
 void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done) {
   // Owned by the pings that are under way.
   const auto found = std::make_shared<PathsFound>();
-  const auto open_paths = std::make_shared<int>(2);
-  for (const core::PingPath path : {core::PingPath::kDatagram, core::PingPath::kStream}) {
-    TryPath(ping, id, path, kTries, [=](bool is_answered) {
-      (path == core::PingPath::kStream ? found->has_tcp : found->has_udp) = is_answered;
-      if (--*open_paths == 0) done(*found);
+  const auto open = std::make_shared<int>(1 + kTries);
+  const auto start = [&](core::PingPath path, int tries) {
+    TryPath(ping, id, path, tries, [=](bool is_answered) {
+      (path == core::PingPath::kStream ? found->has_tcp : found->has_udp) |= is_answered;
+      if (--*open == 0) done(*found);
     });
-  }
+  };
+  start(core::PingPath::kDatagram, kTries);
+  // In parallel, because consecutive pings over TCP would take longer than kReachPatience.
+  for (int i = 0; i < kTries; ++i) start(core::PingPath::kStream, 1);
 }
 
 }  // namespace muster::member

@@ -113,7 +113,7 @@ TEST(PathTrialTest, APathFailsAfterThreePings) {
     ended(path == PingPath::kStream && tcp == 2);
   }
   EXPECT_EQ(udp, 3);
-  EXPECT_EQ(tcp, 2);
+  EXPECT_EQ(tcp, 3);
   EXPECT_EQ(done, 1);
   EXPECT_FALSE(found.has_udp);
   EXPECT_TRUE(found.has_tcp);
