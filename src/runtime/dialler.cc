@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/join_remedy.h"
@@ -15,6 +16,18 @@ namespace {
 constexpr uint64_t kLookupRetryFirstMs = 500;
 // A larger cluster waits one second for each member, so that DNS gets one question a second.
 constexpr uint64_t kLookupEverySeconds = 30;
+// Each attempt takes a socket, so one Join command dials a limited number of addresses. The first
+// addresses of each name are dialled even beyond that limit.
+constexpr size_t kAddressesMax = 256;
+constexpr size_t kAddressesOfEachName = 16;
+
+Error NotTriedError(const std::string& target, size_t addresses) {
+  return {errors::kBadValue,
+          absl::StrCat("not tried, because ", target, " has ", addresses,
+                       " addresses, and a join tries only ", kAddressesMax, " in total"),
+          "pass the IP address of a running member, or add the name to the agent's 'join' "
+          "setting, which tries all addresses"};
+}
 
 bool HasIpv6(const std::vector<Address>& addresses) {
   return !std::ranges::all_of(addresses, &Address::is_v4);
@@ -27,7 +40,8 @@ bool HasIpv6(const std::vector<Address>& addresses) {
 struct Dialler::Batch {
   Driver::JoinResult on_result;
   std::function<void()> on_done;
-  size_t open = 0;  // attempts
+  size_t open = 0;              // attempts
+  size_t room = kAddressesMax;  // for further addresses
 
   void Result(const std::string& target, const Address& address, const Error& error) const {
     if (on_result) on_result(target, address, error);
@@ -152,24 +166,34 @@ std::string Dialler::JoinFailure() const {
 void Dialler::JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
                             const Error& error, const std::shared_ptr<Batch>& batch,
                             bool is_retry) {
-  Error failure = error;
-  if (failure.ok()) {
-    Prepare(addresses);
-    const absl::StatusOr<uint64_t> request = node_->Join(MonotonicNow(), addresses, effects_);
-    if (request.ok()) {
-      batch->open += addresses.size();
-      requests_[*request] = {target, addresses.size(), batch, is_retry};
-      flush_();
+  const auto fail = [&](const Address& address, const Error& failure) {
+    ++batch->open;
+    posts_.Post([target, failure, batch, address] {
+      batch->Result(target, address, failure);
       batch->End();
-      return;
-    }
-    failure = Error::Of(request.status());
+    });
+  };
+  const size_t count = std::min(addresses.size(), std::max(batch->room, kAddressesOfEachName));
+  if (!is_retry) batch->room -= std::min(batch->room, count);
+  if (error.ok()) {
+    Prepare({addresses.begin(), addresses.begin() + static_cast<ptrdiff_t>(count)});
+  } else {
+    fail(Address(), error);
   }
-  posts_.Post([target, failure, batch, addresses] {
-    if (addresses.empty()) batch->Result(target, Address(), failure);
-    for (const Address& address : addresses) batch->Result(target, address, failure);
-    batch->End();
-  });
+  for (size_t i = 0; i < count; ++i) {
+    const absl::StatusOr<uint64_t> request = node_->Join(MonotonicNow(), {addresses[i]}, effects_);
+    if (!request.ok()) {
+      fail(addresses[i], Error::Of(request.status()));
+      continue;
+    }
+    ++batch->open;
+    requests_[*request] = {target, batch, is_retry};
+    flush_();
+  }
+  for (size_t i = count; i < addresses.size(); ++i) {
+    fail(addresses[i], NotTriedError(target, addresses.size()));
+  }
+  batch->End();
 }
 
 void Dialler::Join(const std::vector<std::string>& targets, Driver::JoinResult on_result,
@@ -231,7 +255,7 @@ void Dialler::OnEvent(const core::Event& event) {
     request.batch->Result(request.target, peer, error != nullptr ? *error : Error());
     request.batch->End();
   });
-  if (--found->second.answers == 0) requests_.erase(found);
+  requests_.erase(found);
 }
 
 }  // namespace muster::runtime

@@ -59,10 +59,9 @@ class Dialler {
 
  private:
   struct Batch;
-  // One target of a Join.
+  // One address of a Join.
   struct Request {
     std::string target;
-    size_t answers = 0;  // still to come
     std::shared_ptr<Batch> batch;
     bool is_retry = false;
   };

@@ -65,3 +65,20 @@ class FirstContactTest(RackTest):
                     f"--data-dir={self.rack.folder}/local")
         until(first.members, ["local 10.0.2.15", "n1 10.22.0.1"])
         stays(first.members, ["local 10.0.2.15", "n1 10.22.0.1"], seconds=1)
+
+    def test_a_join_through_a_name_with_many_addresses(self) -> None:
+        [first], second = self.rack.start(1), self.rack.add()
+        unroutable = [f"10.23.{i // 200}.{i % 200 + 1}" for i in range(257)]
+        file = f"{self.rack.folder}/hosts"
+        with open(file, "w", encoding="utf-8") as hosts:
+            hosts.writelines(f"{ip} seeds.test\n" for ip in [*unroutable[:32], first.ip])
+            hosts.writelines(f"{ip} more.test\n" for ip in unroutable)
+        second.flags = []
+        second.before = ["unshare", "-m", "sh", "-ec",
+                         f'mount --bind {file} /etc/hosts; exec "$@"', "sh"]
+        second.start("RESOLV_MULTI=on")
+        said = second.muster("join more.test")
+        self.assertEqual(said.count("failed not tried"), 1, said)
+        self.assertRegex(said, "^1 .*only 256 in total try: pass the IP address")
+        second.succeeds("join seeds.test")
+        meet([first, second])

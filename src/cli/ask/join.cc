@@ -178,6 +178,9 @@ const CommandText kJoinText = {
     R"(Prints one line for each address. If the agent cannot join through any of them, the exit code
 is 1.
 
+A name can have many addresses. The agent tries up to 256 in total, but at least the first 16 of
+each name. The agent's own --join setting has no such limit.
+
 exec:COMMAND runs once, on this host and as the current user. The first 64 addresses that it prints
 are passed to the agent.
 
