@@ -130,3 +130,16 @@ class ServersTest(RackTest):
         balancer.gets(1)
         self.rack.hosts[1].spawn(sys.executable, agents.WEB_SERVER, "10.22.0.22:8080")
         balancer.gets(1, 22)
+
+    def test_a_feed_reports_a_drained_instance_that_it_keeps_while_all_are_flapping(self) -> None:
+        balancer = Balancer(self.rack, 2)
+        first, second = self.rack.hosts
+        for line, listed in [("", [2]), ("--end", [1, 2])] * 2 + [("", [2])]:
+            first.succeeds(f"maintenance web:8080 {line}")
+            until(balancer.fed, listed)
+        first.succeeds("maintenance web:8080 --end")
+        for line, listed in [("", [1]), ("--end", [2])] * 2:
+            second.succeeds(f"maintenance web:8080 {line}")
+            until(balancer.fed, listed)
+        second.succeeds("maintenance web:8080")
+        until(lambda: "1 instance is up; because all are flapping, the list keeps" in first.log())

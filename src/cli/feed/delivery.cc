@@ -7,6 +7,7 @@
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/target_file.h"
 
 namespace muster::cli {
@@ -89,7 +90,7 @@ Delivery::Delivery(Context& context, const FeedOptions& options, IsOwn is_own)
   }
 }
 
-void Delivery::Take(std::string text, std::vector<Instance> instances) {
+void Delivery::Take(std::string text, std::vector<Instance> instances, size_t held) {
   if (!has_list_ || text != text_) {
     is_new_ = true;
     next_look_ = context_.clock.Now();
@@ -97,6 +98,7 @@ void Delivery::Take(std::string text, std::vector<Instance> instances) {
   has_list_ = true;
   text_ = std::move(text);
   instances_ = std::move(instances);
+  held_ = held;
 }
 
 bool Delivery::Run() {
@@ -131,10 +133,15 @@ Result<bool> Delivery::Write() {
   }
   Result<bool> changed = UpdateFile();
   if (changed.ok() && *changed) {
-    const auto up = std::count_if(instances_.begin(), instances_.end(),
-                                  [](const Instance& each) { return !each.is_draining; });
-    context_.output.Talk(TerminalSafe(options_.to) + ": " + std::to_string(up) +
-                         (up == 1 ? " instance is up" : " instances are up"));
+    const auto listed = std::ranges::count(instances_, false, &Instance::is_draining);
+    const size_t up = static_cast<size_t>(listed) - held_;
+    std::string line = std::to_string(up) + (up == 1 ? " instance is up" : " instances are up");
+    if (held_ > 0) {
+      line += "; because all are flapping, the list keeps " + std::to_string(held_) +
+              (held_ == 1 ? " that is" : " that are") + " down or draining for up to " +
+              FormatSpan(FlapFilter::kGoneAfter);
+    }
+    context_.output.Talk(TerminalSafe(options_.to) + ": " + line);
   }
   return changed;
 }

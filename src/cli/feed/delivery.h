@@ -46,8 +46,9 @@ class Delivery {
 
   Delivery(Context& context, const FeedOptions& options, IsOwn is_own);
 
-  // `text` is for the file, `instances` for HAProxy.
-  void Take(std::string text, std::vector<Instance> instances);
+  // `text` is for the file, `instances` for HAProxy. `held` of them are no longer up, but are
+  // listed because all instances are flapping.
+  void Take(std::string text, std::vector<Instance> instances, size_t held);
   // Does what is due. True if nothing is left to do.
   bool Run();
   // Run() must be called again after this time, even without a new list.
@@ -73,6 +74,7 @@ class Delivery {
   bool has_list_ = false;
   std::string text_;
   std::vector<Instance> instances_;
+  size_t held_ = 0;
   bool is_new_ = false;                 // the text has not been delivered
   TimePoint next_look_;                 // at the file
   std::optional<std::string> written_;  // the last list that the file was seen to have

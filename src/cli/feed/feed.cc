@@ -215,7 +215,9 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
   if (is_empty && !options_.allow_empty) return NobodyIsUp();
   Result<std::string> text = Render(options_.haproxy_socket.empty() ? up : instances);
   if (!text.ok()) return text.failure();
-  delivery_.Take(*std::move(text), std::move(instances));
+  const auto held = std::ranges::count_if(
+      instances, [this](const Instance& each) { return flaps_.IsDown(each); });
+  delivery_.Take(*std::move(text), std::move(instances), static_cast<size_t>(held));
   return std::nullopt;
 }
 
@@ -344,7 +346,8 @@ as .NAME.before-feed in the same directory.
   --check 'haproxy -c -f /etc/haproxy/haproxy.cfg -f "$NEW_FILE"'
 
 Changes are written immediately. However, an instance that goes down three times in a minute is
-excluded until it has been up for 30 s, unless all instances are flapping.
+excluded until it has been up for 30 s, unless all instances are flapping. In that case, each stays
+in the file until it has been down or draining for 10 s.
 
 If the agent is isolated, or most members disappear simultaneously, the file keeps the instances
 that still accept connections. If none remain, 'feed' prints a warning and leaves the file as it is.

@@ -33,6 +33,12 @@ class FlapFilter {
   // `by_service`: no instance stands in for those of another service.
   Choice Choose(TimePoint now, std::vector<Instance> up, bool by_service = false);
 
+  // Whether the last Choose() found this instance down. It may be listed nevertheless.
+  bool IsDown(const Instance& instance) const {
+    const auto found = records_.find(KeyOf(instance));
+    return found != records_.end() && !found->second.is_up;
+  }
+
   // When the choice can change although the instances do not.
   TimePoint next() const { return next_; }
 
