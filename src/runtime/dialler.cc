@@ -51,13 +51,14 @@ struct Dialler::Batch {
   }
 };
 
-Dialler::Dialler(uv_loop_t* loop, SocketBinder* sockets, PostQueue* posts, core::Effects* effects,
-                 std::function<void()> flush)
+Dialler::Dialler(uv_loop_t* loop, SocketBinder* sockets, StreamTable* streams, PostQueue* posts,
+                 core::Effects* effects, std::function<void()> flush)
     : loop_(loop),
       sockets_(*sockets),
       posts_(*posts),
       effects_(*effects),
-      flush_(std::move(flush)) {}
+      flush_(std::move(flush)),
+      probe_(streams, [this] { watch_.Check(); }) {}
 
 absl::Status Dialler::Configure(const Driver::Config& config) {
   std::vector<PeerTarget> targets;
@@ -92,6 +93,7 @@ void Dialler::Close(std::function<void()> closed) {
   is_closed_ = true;
   resolver_.Close();
   watch_.Close();
+  next_probe_.Close();
   lookup_retry_.Close();
   seeds_->Close(std::move(closed));
 }
@@ -116,6 +118,31 @@ void Dialler::SetHints(std::vector<Address> addresses) {
 void Dialler::SetSeeds() {
   Prepare(seeds_->addresses());
   node_->SetSeeds(MonotonicNow(), seeds_->addresses(), remembered_, effects_);
+  flush_();
+  if (!is_closed_) next_probe_.Start(0, [this] { ProbeOwnSeed(); });
+}
+
+void Dialler::OnMove() {
+  resolver_.set_prefers_ipv4(sockets_.prefers_ipv4());
+  if (is_closed_) return;
+  probe_.Reset();
+  next_probe_.Start(0, [this] { ProbeOwnSeed(); });
+}
+
+// The core skips a seed that equals the advertised address. Unless the sockets listen there, that
+// address may lead to another agent.
+void Dialler::ProbeOwnSeed() {
+  const Address& advertised = node_->identity().attributes.address;
+  const bool is_in_doubt = IsSeed(advertised) && !sockets_.ListensAt(advertised);
+  if (is_in_doubt) {
+    next_probe_.Start(static_cast<uint64_t>(node_->options().join_retry_max.millis()),
+                      [this] { ProbeOwnSeed(); });
+  }
+  if (is_in_doubt && node_->join_state() != core::JoinState::kJoined) {
+    probe_.Start(*node_, sockets_.bound());
+  } else {
+    probe_.Reset();
+  }
   flush_();
 }
 
@@ -143,11 +170,13 @@ void Dialler::NamesRefreshed() {
 core::JoinState Dialler::join_state() const {
   const core::JoinState state = node_->join_state();
   if (state != core::JoinState::kAlone) return state;
+  if (!probe_.error().ok()) return core::JoinState::kJoining;
   return seeds_->has_names() && seeds_->addresses().empty() ? core::JoinState::kJoining : state;
 }
 
 Error Dialler::last_join_error() const {
   if (node_->join_state() == core::JoinState::kJoined) return {};
+  if (!probe_.error().ok()) return probe_.error();
   return node_->last_join_error().ok() ? seeds_->error() : last_error_;
 }
 
@@ -231,9 +260,16 @@ void Dialler::Explain(core::Event* event) {
   }
   const Address& peer = event->address;
   const Error of_sockets = sockets_.WhyOutOfReach(peer);
-  const Error error =
-      of_sockets.ok() ? WithJoinRemedy(*event->error, peer, node_->identity().attributes.address)
-                      : of_sockets.At(peer.ToString());
+  const Address& advertised = node_->identity().attributes.address;
+  Error error = of_sockets.ok() ? WithJoinRemedy(*event->error, peer, advertised)
+                                : of_sockets.At(peer.ToString());
+  if (error.Is(errors::kOwnAddress) && peer == advertised && !sockets_.ListensAt(peer)) {
+    error.fact += " according to --advertise, but it listens on " + sockets_.bound().ToString();
+    error.remedy =
+        "if that address leads to another agent, correct --advertise and restart this agent; "
+        "otherwise, " +
+        error.remedy;
+  }
   if (*event->error == node_->last_join_error()) last_error_ = error;
   event->SetError(error);
 }

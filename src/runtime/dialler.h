@@ -14,6 +14,7 @@
 #include "src/base/address.h"
 #include "src/base/error.h"
 #include "src/core/node.h"
+#include "src/runtime/address_probe.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/post_queue.h"
@@ -28,8 +29,8 @@ namespace muster::runtime {
 class Dialler {
  public:
   // `flush` carries out the `effects` of a call of the node.
-  Dialler(uv_loop_t* loop, SocketBinder* sockets, PostQueue* posts, core::Effects* effects,
-          std::function<void()> flush);
+  Dialler(uv_loop_t* loop, SocketBinder* sockets, StreamTable* streams, PostQueue* posts,
+          core::Effects* effects, std::function<void()> flush);
 
   absl::Status Configure(const Driver::Config& config);
   // Among the peers that are known without a look-up.
@@ -48,7 +49,8 @@ class Dialler {
   // Adds what the core cannot know to the error of a failed attempt.
   void Explain(core::Event* event);
   void OnEvent(const core::Event& event);
-  void OnMove() { resolver_.set_prefers_ipv4(sockets_.prefers_ipv4()); }
+  void OnMove();
+  AddressProbe& probe() { return probe_; }
 
   core::JoinState join_state() const;
   Error last_join_error() const;
@@ -68,6 +70,7 @@ class Dialler {
 
   void Prepare(const std::vector<Address>& addresses);
   void SetSeeds();
+  void ProbeOwnSeed();
   void RefreshNames();
   void NamesRefreshed();
   std::string JoinFailure() const;
@@ -86,6 +89,8 @@ class Dialler {
   std::unique_ptr<SeedBook> seeds_;
   std::vector<Address> remembered_;
   JoinWatch watch_{loop_, [this] { return JoinFailure(); }};
+  AddressProbe probe_;
+  Timer next_probe_{loop_};
   Timer lookup_retry_{loop_};  // active if a seed has a name
   uint64_t lookup_retry_ms_ = 0;
   std::map<uint64_t, Request> requests_;  // by core::Event::request

@@ -49,6 +49,7 @@ struct Driver::Impl : StreamTable::Handler {
   absl::Status Open(Config* config);
   void AddIpv6ForMember(const Address& to);
   void RelieveStandIn();
+  void EndStream(core::StreamId stream, core::StreamEnd end);
 
   // Inputs.
   void OnPacket(const Address& from, std::string_view bytes);
@@ -94,7 +95,7 @@ struct Driver::Impl : StreamTable::Handler {
   DrainTimer timer;
   PostQueue posts;
   SocketBinder sockets{loop, &udp, &streams, this};
-  Dialler dialler{loop, &sockets, &posts, &effects, [this] { Flush(); }};
+  Dialler dialler{loop, &sockets, &streams, &posts, &effects, [this] { Flush(); }};
   LagMeter lag;
   std::map<uint64_t, PingResult> pings;  // by Event::request
   WallOffset wall_offset;
@@ -177,12 +178,23 @@ void Driver::Impl::OnPacket(const Address& from, std::string_view bytes) {
 
 void Driver::Impl::OnStreamOpened(core::StreamId stream, const Address& peer,
                                   const HostId& opener) {
+  if (dialler.probe().Owns(stream)) {
+    dialler.probe().OnOpened();
+    return Flush();
+  }
   node->HandleStreamOpened(MonotonicNow(), stream, peer, effects, opener);
   Flush();
 }
 
 void Driver::Impl::OnStreamMessage(core::StreamId stream, std::string_view body) {
-  node->HandleStreamMessage(MonotonicNow(), stream, body, effects);
+  if (dialler.probe().Owns(stream)) {
+    dialler.probe().OnMessage(body);
+  } else if (dialler.probe().IsRequest(body)) {
+    streams.CloseAfterFlush(stream);
+    EndStream(stream, core::StreamEnd::kClosed);
+  } else {
+    node->HandleStreamMessage(MonotonicNow(), stream, body, effects);
+  }
   Flush();
 }
 
@@ -195,11 +207,17 @@ void Driver::Impl::OnStreamDrained(core::StreamId stream) {
 }
 
 void Driver::Impl::OnStreamEnded(core::StreamId stream, core::StreamEnd end) {
-  node->HandleStreamClosed(MonotonicNow(), stream, end, effects);
+  EndStream(stream, end);
   Flush();
 }
 
+void Driver::Impl::EndStream(core::StreamId stream, core::StreamEnd end) {
+  if (dialler.probe().Owns(stream)) return dialler.probe().OnEnded(/*is_other_agent=*/false);
+  node->HandleStreamClosed(MonotonicNow(), stream, end, effects);
+}
+
 void Driver::Impl::OnWrongKey(core::StreamId stream, const Address& peer, seal::KeyId theirs) {
+  if (dialler.probe().Owns(stream)) return dialler.probe().OnEnded(/*is_other_agent=*/true);
   const TimePoint now = MonotonicNow();
   // The port of a caller changes with each call.
   const bool is_ours = stream % 2 != 0;
@@ -231,7 +249,7 @@ void Driver::Impl::Flush() {
   core::StreamEnd end = core::StreamEnd::kClosed;
   CarryOut();
   while (streams.TakeFailed(&stream, &end)) {
-    node->HandleStreamClosed(MonotonicNow(), stream, end, effects);
+    EndStream(stream, end);
     CarryOut();
   }
   timer.SetDeadline(std::min(node->NextDeadline(), streams.next_deadline()));

@@ -9,6 +9,7 @@
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/host_addresses.h"
 #include "src/runtime/peer_target.h"
 #include "src/runtime/sockaddr.h"
 
@@ -70,6 +71,13 @@ void SocketBinder::SetAdvertised(const Address& advertised) {
 
 void SocketBinder::AddIpv6() {
   if (!std::exchange(has_ipv6_peer_, true)) Fit();
+}
+
+bool SocketBinder::ListensAt(const Address& address) const {
+  const Address local = bound();
+  if (!local.is_unspecified()) return local == address;
+  return local.port() == address.port() && CanReach(local, address) &&
+         (address.is_loopback() || HostHas(address));
 }
 
 Address SocketBinder::widest() const {

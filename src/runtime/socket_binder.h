@@ -36,6 +36,9 @@ class SocketBinder {
 
   bool has_ipv6_peer() const { return has_ipv6_peer_; }
   bool prefers_ipv4() const { return config_.adds_ipv6 && advertises_ipv4_; }
+  Address bound() const { return udp_.bound(); }
+  // Whether packets to this address reach the sockets without any forwarding.
+  bool ListensAt(const Address& address) const;
   // The widest address that the sockets may get.
   Address widest() const;
   // Why the sockets cannot reach this peer. None: they can, or no cause is known.

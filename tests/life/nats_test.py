@@ -1,6 +1,7 @@
 """Hosts behind NATs, firewalls and proxies, and what they say."""
 
 import contextlib
+import pathlib
 import re
 import socket
 import threading
@@ -8,6 +9,7 @@ import threading
 from rack import RackTest
 from rack import ReleasedTest
 from rack import meet
+from rack import save
 from rack import stays
 from rack import until
 from rack import with_tolerance
@@ -20,6 +22,14 @@ def change_source_port(host):
             "udp sport 7946 udp sport set 40000; }; "
             "chain in { type filter hook prerouting priority raw; "
             "udp dport 40000 udp dport set 7946; }; }'")
+
+
+def write_key(host):
+    """Returns the flag for a new encryption key."""
+    path = pathlib.Path(host.rack.folder, "key")
+    path.touch(mode=0o600)
+    path.write_text(re.search(r"\S{40,}", host.says("keygen", 0))[0], encoding="utf-8")
+    return f"--key-file={path}"
 
 
 class NatTest(RackTest):
@@ -62,6 +72,40 @@ class NatTest(RackTest):
         stays(lambda: first.log().count("event=member.returned member=n3"), 0)
         host.sh("nft delete table ip in")
         first.says("members --status alive --tag load=1", 0, "n3")
+
+    def test_an_advertised_seed_that_leads_to_another_agent_is_reported(self):
+        [first] = self.rack.start(1)
+        key = write_key(first)
+        for flags in ([], ["--cluster=other"], [key]):
+            host = self.rack.add(f"--advertise={first.ip}", *flags)
+            host.start()
+            host.says("status --check", 3, f"{first.ip}:7946 leads to another agent", "--advertise")
+            host.says("doctor", 3, "address wrong")
+            host.says(f"join {first.ip}", 1, "according to --advertise, but it listens on")
+            assert "leads to another agent" in host.log()
+        meet([first])
+
+    def test_a_former_member_that_advertises_the_address_of_its_seed_is_reported(self):
+        first, host = self.rack.start(2)
+        save([host])
+        host.stop()
+        host.flags.append(f"--advertise={first.ip}")
+        host.start()
+        host.says("status --check", 3, "leads to another agent")
+
+    def test_a_first_host_behind_a_nat_is_ok_with_and_without_hairpinning(self):
+        [first] = self.rack.start(1)
+        key = write_key(first)
+        hairpin = "redirect to 7946"
+        for rule, flags in ((hairpin, []), (hairpin, [key]), ("drop", []), ("accept", [])):
+            host = self.rack.add()
+            host.flags = [f"--advertise={host.ip}:17946", f"--join={host.ip}:17946", *flags]
+            host.sh("nft 'table ip nat { chain out { type nat hook output priority -100; "
+                    f"tcp dport 17946 {rule}; }}; }}'")
+            host.start()
+            host.says("status --check", 0, "this is the first host")
+            stays(lambda: host.muster("status --check")[0], "0", seconds=1)
+            host.says("status", 0, "Ready yes", "Rejected 0")
 
     def test_a_join_names_a_firewall_and_an_address_that_leads_back(self):
         [first], host = self.rack.start(1), self.rack.add()

@@ -291,7 +291,10 @@ CheckAnswer CheckAddress(const Patient& subject) {
     return Skipped(absl::StrCat("no member reported whether it can reach this agent at ", text,
                                 is_own ? "" : "; this is not an address of this host"));
   }
-  if (!has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
+  if (!has_answer) {
+    return Ok(absl::StrCat(address.IpToString(),
+                           " belongs to this host; no member has tested port ", address.port()));
+  }
   std::vector<std::string> candidates;
   for (const Address& candidate : own) {
     if (candidate.is_loopback() || candidate.is_link_local()) continue;

@@ -122,6 +122,11 @@ std::optional<Finding> FindCause(const Facts& facts, State state) {
   if (const core::Doubt& gone = facts.address_fault; !gone.finding.empty()) {
     return Finding{Rank::kOwnAddress, kJoinedClaim, "address lost", gone.finding, gone.remedy};
   }
+  // FindSeparation() reports a rejected command.
+  if (const Error& taken = facts.join_error;
+      taken.Is(errors::kAddressTaken) && taken != facts.command_refusal) {
+    return Finding{Rank::kOwnAddress, kJoinedClaim, "cannot join", taken.Summary(), taken.remedy};
+  }
   std::optional<Finding> cause = FindSeparation(facts, state);
   const bool is_silent =
       facts.join_error.Is(errors::kPeerSilent) || facts.join_error.Is(errors::kPeerUnreachable);
