@@ -107,6 +107,25 @@ class NatTest(RackTest):
             stays(lambda: host.muster("status --check")[0], "0", seconds=1)
             host.says("status", 0, "Ready yes", "Rejected 0")
 
+    @with_tolerance()
+    def test_two_containers_with_one_address_in_a_datastore_are_reported(self):
+        store = [f"--datastore=sqlite:{self.rack.folder}/shared.db", "--record-ttl=60s"]
+        first, second = self.rack.add(), self.rack.add()
+        for host in self.rack.hosts:
+            host.sh(f"ip address add {INNER}/32 dev lo")
+            host.flags = [f"--advertise={INNER}", *store]
+        first.start()
+        first.says("presence list", 0, "1 record")
+        first.kill()
+        first.reinstall()
+        first.says("presence list", 0, "2 records")
+        first.says("status --check", 0)
+        assert "address.shared" not in first.log()
+        second.start()
+        first.says("doctor", 3, "address wrong", f"same address as this agent, {INNER}:7946",
+                   "set --advertise")
+        assert first.log().count("event=address.shared") == 1
+
     def test_a_join_names_a_firewall_and_an_address_that_leads_back(self):
         [first], host = self.rack.start(1), self.rack.add()
         host.flags = []

@@ -10,6 +10,7 @@
 #include "src/base/lookup_map.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
+#include "src/member/standing/lists.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
 
@@ -53,6 +54,10 @@ class Leavers {
   const core::Node& node_;
   const TimePoint now_;
 };
+
+core::Doubt SharedAddress(const core::Node& node, const standing::Sightings& rows) {
+  return standing::SharedAddress("this agent", node.identity().attributes.address, rows);
+}
 
 }  // namespace
 
@@ -176,11 +181,13 @@ void PresenceKeeper::Looked(absl::StatusOr<store::PresenceScan> scan) {
   status_.rows = is_cut_ ? std::max(status_.rows, scan->rows.size()) : scan->rows.size();
   status_.damaged_rows += scan->damaged;
   status_.unsealed_rows = scan->unsealed.size();
+  const core::Node& node = options_.driver->node();
+  const bool was_shared = !SharedAddress(node, outsiders_.At(now)).finding.empty();
   outsiders_.TakeScan(now, *scan);
   matched_ = 0;
   std::vector<Address> hints;
   size_t erases = 0;
-  Leavers leavers(options_.driver->node(), now);
+  Leavers leavers(node, now);
   for (const store::PresenceRow& row : scan->rows) {
     if (leavers.Has(row)) {
       --status_.rows;
@@ -197,6 +204,10 @@ void PresenceKeeper::Looked(absl::StatusOr<store::PresenceScan> scan) {
   // This agent may be the one that is left out. It must see whether the rows stay fresh, and
   // whether a new key opens them.
   const standing::Sightings rows = outsiders_.At(now);
+  if (const core::Doubt shared = SharedAddress(node, rows);
+      !was_shared && !shared.finding.empty()) {
+    LOG(WARNING) << runtime::DetailLine("address.shared", shared.ToText());
+  }
   if (rows.count() >= std::max<size_t>(Count().up, 1)) {
     plan_.LookBy(now + PresencePlan::kLookEvery);
   } else if (status_.unsealed_rows > 0 && Count().up <= 1) {

@@ -1,5 +1,6 @@
 #include "src/member/standing/lists.h"
 
+#include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -14,8 +15,10 @@ const char* NounOf(List list) {
   return kNouns[static_cast<size_t>(list)];
 }
 
-std::string Hosts(size_t count) {
-  return count == 1 ? "1 live host" : absl::StrCat(count, " live hosts");
+// A recent record does not prove that its host is still running.
+std::string RecordsOf(size_t hosts) {
+  return hosts == 1 ? "the datastore has a recent record of 1 host"
+                    : absl::StrCat("the datastore has recent records of ", hosts, " hosts");
 }
 
 core::Doubt UnusableDatastore(const Facts& facts) {
@@ -32,14 +35,17 @@ core::Doubt UnusableDatastore(const Facts& facts) {
 }
 
 core::Doubt UnreachableRecords(const Facts& facts) {
+  core::Doubt shared = SharedAddress(facts.self, facts.address, facts.rows);
+  if (!shared.finding.empty()) return shared;
   const Error& error = facts.join_error;
-  return {
-      absl::StrCat("the datastore shows ", Hosts(facts.rows.readable), " that ", facts.self,
-                   " cannot join", error.ok() ? "" : ": ", error.Summary()),
-      IsAboutKey(error)
-          ? error.remedy
-          : "allow UDP and TCP traffic to and from the addresses that 'muster presence list' shows",
-      {}};
+  return {absl::StrCat(RecordsOf(facts.rows.readable), " that ", facts.self, " cannot join",
+                       error.ok() ? "" : ": ", error.Summary()),
+          IsAboutKey(error)
+              ? error.remedy
+              : "check that the agents on those hosts are running, and allow UDP and TCP traffic "
+                "to and from the addresses that 'muster presence list' shows; if an address is "
+                "internal to a container or NAT, set --advertise on its host",
+          {}};
 }
 
 }  // namespace
@@ -61,15 +67,15 @@ core::Doubt Exclusion(const Facts& facts) {
     case Obstacle::kDatastoreUnusable:
       return UnusableDatastore(facts);
     case Obstacle::kRecordsWithOtherKey:
-      return {absl::StrCat("the datastore shows ", Hosts(facts.rows.unreadable),
+      return {absl::StrCat(RecordsOf(facts.rows.unreadable),
                            " of this cluster with a different encryption key than ", facts.self),
               "copy the key file of a member to each host that has the wrong key, then run "
               "'muster reload' there",
               {}};
     case Obstacle::kRecordsWithoutKey:
       return {
-          absl::StrCat("the datastore shows ", Hosts(facts.rows.keyless),
-                       " of this cluster without encryption, but ", facts.self, " requires it"),
+          absl::StrCat(RecordsOf(facts.rows.keyless), " of this cluster without encryption, but ",
+                       facts.self, " requires it"),
           "if they are new hosts, restart them with the key file of this one. To enable encryption "
           "in a running cluster, use --encryption=accept until all hosts have the key",
           {}};
@@ -77,6 +83,15 @@ core::Doubt Exclusion(const Facts& facts) {
       return UnreachableRecords(facts);
   }
   return {};
+}
+
+core::Doubt SharedAddress(const char* self, const Address& advertised, const Sightings& rows) {
+  if (std::ranges::count(rows.addresses, advertised) == 0) return {};
+  return {absl::StrCat("the datastore shows that another host advertises the same address as ",
+                       self, ", ", advertised.ToString()),
+          "on each host, set --advertise to an address at which the other hosts can reach it, and "
+          "restart its agent; for a container with published ports, use the machine's address",
+          {}};
 }
 
 core::Doubt LackOfEvidence(const Facts& facts, List list) {

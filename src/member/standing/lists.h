@@ -16,6 +16,8 @@ core::Doubt GeneralDoubt(const Facts& facts);
 // ---- Causes of a doubt that are also findings ----
 // The text for ObstacleOf().
 core::Doubt Exclusion(const Facts& facts);
+// Set if the datastore record of another host has the address that `self` advertises.
+core::Doubt SharedAddress(const char* self, const Address& advertised, const Sightings& rows);
 // The text for IsUnconfirmed().
 core::Doubt LackOfEvidence(const Facts& facts, List list);
 // The text for IsSyncAbandoned().

@@ -86,7 +86,11 @@ Finding FirstJoin(const Facts& facts) {
           text + ": " + error.Summary(), error.remedy};
 }
 
-Rank RankOf(Obstacle obstacle) {
+Rank RankOf(Obstacle obstacle, const Facts& facts) {
+  if (obstacle == Obstacle::kRecordsUnreachable &&
+      !SharedAddress(facts.self, facts.address, facts.rows).finding.empty()) {
+    return Rank::kOwnAddress;
+  }
   return obstacle == Obstacle::kDatastoreUnusable || obstacle == Obstacle::kRecordsUnreachable
              ? Rank::kNotJoined
              : Rank::kKey;
@@ -101,8 +105,9 @@ std::optional<Finding> FindSeparation(const Facts& facts, State state) {
   if (obstacle != Obstacle::kNone) {
     const core::Doubt exclusion = Exclusion(facts);
     const bool is_one_peer = facts.has_company && !facts.key_refusal.ok();
-    return Finding{RankOf(obstacle), kJoinedClaim, is_one_peer ? "keys differ" : "cannot join",
-                   exclusion.finding, exclusion.remedy};
+    return Finding{RankOf(obstacle, facts), kJoinedClaim,
+                   is_one_peer ? "keys differ" : "cannot join", exclusion.finding,
+                   exclusion.remedy};
   }
   if (facts.is_joining_first() || (state == State::kSearching && AwaitsFirstSync(facts))) {
     return FirstJoin(facts);
