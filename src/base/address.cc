@@ -87,6 +87,14 @@ absl::StatusOr<Address> Address::Parse(std::string_view text, uint16_t default_p
   if (inet_pton(AF_INET, ip.c_str(), &v4) == 1) return V4(ntohl(v4.s_addr), port);
   std::array<uint8_t, 16> v6{};
   if (inet_pton(AF_INET6, ip.c_str(), v6.data()) == 1) return V6(v6, port);
+  if (inet_pton(AF_INET6, ip.substr(0, ip.find('%')).c_str(), v6.data()) == 1) {
+    return Error(
+        errors::kBadAddress,
+        absl::StrCat(
+            "'", ToAbsl(text),
+            "' has a zone ID, but zone IDs and link-local IPv6 addresses are not supported"),
+        "use a global or unique local (fd00::/8) address, without a zone ID");
+  }
   return Malformed(text, ip.find_first_not_of("0123456789.:abcdefABCDEF") == std::string::npos
                              ? "it is not valid IPv4 or IPv6 notation"
                              : "a host name is not allowed here");

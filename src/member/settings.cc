@@ -82,8 +82,10 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
     return error;
   }
   if (advertise->is_unspecified() || advertise->is_link_local()) {
-    return BadSetting("--advertise", given, "other hosts cannot reach this address",
-                      "use an address at which other hosts can reach this host");
+    return BadSetting("--advertise", given,
+                      advertise->is_link_local() ? "link-local addresses are not supported"
+                                                 : "other hosts cannot reach this address",
+                      "use a routable address at which other hosts can reach this host");
   }
   settings->advertise = *advertise;
   return absl::OkStatus();

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/runtime/host_addresses.h"
+#include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
 namespace {
@@ -41,7 +42,9 @@ std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
 }  // namespace
 
 Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own) {
-  if (error.Is(errors::kPeerUnreachable)) return error.OrTry(RemedyIfUnreachable(peer, own));
+  if (error.Is(errors::kPeerUnreachable)) {
+    return ExplainLinkLocal(error.OrTry(RemedyIfUnreachable(peer, own)), peer);
+  }
   const std::string port = absl::StrCat(peer.port());
   const std::pair<ErrorCode, std::string> remedies[] = {
       {errors::kPeerRefuses, RemedyIfRefused(peer)},

@@ -60,6 +60,12 @@ Error OtherVersionError(const Address& local) {
                        "join a peer that has an ", local.is_v4() ? "IPv4" : "IPv6", " address")};
 }
 
+Error ExplainLinkLocal(Error error, const Address& address) {
+  if (address.is_v4() || !address.is_link_local()) return error;
+  error.fact = "link-local IPv6 addresses are not supported";
+  return error.WithRemedy("use a global or unique local (fd00::/8) address");
+}
+
 int OpenClientSocket(const Address& local, bool ipv6) {
   const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return -errno;
@@ -128,7 +134,7 @@ absl::Status BindError(const char* what, const Address& address, int uv_error, c
     default:
       break;
   }
-  return SystemError(-uv_error).During(failed);
+  return ExplainLinkLocal(SystemError(-uv_error).During(failed), address);
 }
 
 }  // namespace muster::runtime

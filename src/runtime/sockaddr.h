@@ -22,6 +22,9 @@ Address FromSockaddr(const sockaddr* address);
 bool CanReach(const Address& local, const Address& remote);
 // The error if it cannot.
 Error OtherVersionError(const Address& local);
+// A socket needs a zone ID for a link-local IPv6 address, and Address has none. For such an
+// address, replaces the fact and the remedy of the socket's error.
+Error ExplainLinkLocal(Error error, const Address& address);
 
 // A new TCP socket that connects from the IP of `local`. Returns a negated errno if that failed.
 int OpenClientSocket(const Address& local, bool ipv6);

@@ -92,6 +92,17 @@ class Ipv6Test(RackTest):
         host.start()
         meet(self.rack.hosts)
 
+    def test_ipv6_link_local_addresses_are_said_to_be_unsupported(self):
+        first = start_ipv6_only(self.rack)
+        first.says("join fe80::1%eth0", 2, "zone IDs and link-local IPv6 addresses are not")
+        first.says("join fe80::1", 1, "link-local IPv6 addresses are not supported")
+        for flag, code in (("--advertise=fe80::1", 2), ("--advertise=fe80::1%eth0", 2),
+                           ("--bind=[fe80::1]:7946", 1), ("--advertise=eth0", 1)):
+            host = self.rack.add(flag)
+            host.sh("ip address flush dev eth0; ip address add fe80::1/64 dev eth0 nodad")
+            assert host.launch().wait(DEADLINE) == code
+            assert "addresses are not supported" in host.log(), host.log()
+
     def test_ipv6_addresses_that_pass_are_not_advertised(self):
         first = start_ipv6_only(self.rack)
         host = self.rack.add()

@@ -51,12 +51,15 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
                                                         : "IPv6, but all peers have IPv4",
                         ")");
       });
-  return Error(
-      errors::kNoAddress, "cannot find an address at which other hosts can reach this host",
-      absl::StrCat("this host has ", all.empty() ? "no address at all" : all),
-      absl::StrCat(
-          "wait until ", rule.interface.empty() ? "the network" : rule.interface,
-          " is up, or choose one with --advertise IP (127.0.0.1 if all agents run on this host)"));
+  const bool has_link_local =
+      std::ranges::any_of(host.addresses, &Address::is_link_local, &InterfaceAddress::address);
+  return Error(errors::kNoAddress,
+               "cannot find an address at which other hosts can reach this host",
+               absl::StrCat("this host has ", all.empty() ? "no address at all" : all,
+                            has_link_local ? "; link-local addresses are not supported" : ""),
+               absl::StrCat("wait until ", rule.interface.empty() ? "the network" : rule.interface,
+                            " is up and has a routable address, or choose one with --advertise IP "
+                            "(127.0.0.1 if all agents run on this host)"));
 }
 
 bool IsIpv4Peer(const Address& peer) { return peer.is_v4() && !peer.is_loopback(); }

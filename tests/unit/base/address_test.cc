@@ -59,9 +59,16 @@ INSTANTIATE_TEST_SUITE_P(Table, BadAddress,
                          ::testing::Values("", ":", "10.0.0", "10.0.0.1:", "10.0.0.1:0",
                                            "10.0.0.1:65536", "10.0.0.1:-1", "10.0.0.1:7x",
                                            "10.0.0.1: 7", "256.0.0.1", "10.0.0.1.2", "1.2.3.4/8",
-                                           "localhost", "web-1:7946", "[::1", "[::1]7946",
-                                           "[::1]:", "[::1]:0", "::1::", ":::", "fe80::1%1",
-                                           " 10.0.0.1", "10.0.0.1 "));
+                                           "localhost", "web-1:7946", "[::1", "[::1]7946", "[::1]:",
+                                           "[::1]:0", "::1::", ":::", " 10.0.0.1", "10.0.0.1 "));
+
+TEST(Address, AZoneIdIsNotCalledAHostName) {
+  for (const char* text : {"fe80::1%1", "[fe80::1%eth0]:7946"}) {
+    const absl::Status status = Address::Parse(text).status();
+    EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
+    EXPECT_NE(status.message().find("has a zone ID"), std::string::npos) << status;
+  }
+}
 
 TEST(Address, APortWithoutAnIpSuggestsTheWildcard) {
   for (const std::string text : {":7980", "[]:7980"}) {
