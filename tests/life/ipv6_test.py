@@ -103,6 +103,17 @@ class Ipv6Test(RackTest):
             assert host.launch().wait(DEADLINE) == code
             assert "addresses are not supported" in host.log(), host.log()
 
+    def test_doctor_names_the_ip_version_that_a_host_lacks(self):
+        first = add_dual_stack(self.rack)
+        first.flags = [f"--advertise={first.ipv6}"]
+        first.start()
+        six = start_ipv6_only(self.rack, f"--join={first.ipv6}", "--tolerance=4s")
+        four = self.rack.add("--tolerance=4s")
+        four.start()
+        for host, version in ((four, "IPv6"), (six, "IPv4")):
+            said = host.says("doctor", 3, f"this host has no {version} address")
+            assert "open UDP" not in said, said
+
     def test_ipv6_addresses_that_pass_are_not_advertised(self):
         first = start_ipv6_only(self.rack)
         host = self.rack.add()

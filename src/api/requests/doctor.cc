@@ -65,6 +65,15 @@ struct Patient {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
     return member && member->attributes().address.is_v4() != status.address.is_v4();
   }
+  bool LacksIpVersionOf(const Peer& peer) const {
+    const std::optional<core::MemberView> member = backend.Find(peer.id);
+    return HasOtherIpVersion(peer) &&
+           std::ranges::none_of(checkup.own_addresses, [&member](const Address& own) {
+             const Address& theirs = member->attributes().address;
+             return own.is_v4() == theirs.is_v4() && own.is_loopback() == theirs.is_loopback() &&
+                    own.is_link_local() == theirs.is_link_local();
+           });
+  }
   // Such a member drops packets that do not come from the advertised address and port.
   bool NeedsSameSource(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
@@ -263,7 +272,20 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
   std::vector<std::string> faults;
   if (!deaf.empty()) faults.push_back(absl::StrCat("no response from ", List(deaf)));
   if (!cut.empty()) faults.push_back(absl::StrCat(List(cut), " cannot reach this agent"));
-  return Wrong(absl::StrJoin(faults, "; "), RemedyForPath(subject, transport, gets));
+  std::vector<std::string> remedies;
+  const auto foreign =
+      subject.Names([&](const Peer& p) { return !(p.*gets) && subject.LacksIpVersionOf(p); });
+  if (!foreign.empty()) {
+    const char* const version = subject.status.address.is_v4() ? "IPv6" : "IPv4";
+    faults.push_back(absl::StrCat("this host has no ", version,
+                                  " address, which it needs to reach ", List(foreign)));
+    remedies.push_back(
+        absl::StrCat("give this host an ", version,
+                     " address, or set --advertise so that all members use the same IP version"));
+  }
+  if (foreign.size() < deaf.size() || !cut.empty())
+    remedies.push_back(RemedyForPath(subject, transport, gets));
+  return Wrong(absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; also "));
 }
 
 CheckAnswer CheckAddress(const Patient& subject) {
