@@ -77,7 +77,8 @@ whether a member is alive.
   AGE       the time since the host last refreshed its record
   EXPIRES   the time until the record is removed, unless the host refreshes it
   STATUS    the host's status on this agent, or 'unknown' if it is not in the member list
-If the datastore fails, the exit code is 1.
+If the agent cannot read the datastore, the exit code is 1. If only writes fail, the last line
+reports the failure, and the exit code is 0.
 )"};
 
 const CommandText kPresencePurgeText = {
