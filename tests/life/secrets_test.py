@@ -19,6 +19,7 @@ SECRETS = {
     "join": f'join = ["exec:false --token join-{MARK}", "exec:PASSWORD=env-{MARK} false"]',
     "service": f'[[service]]\nname = "db"\nport = 5432\ncheck = "exec:PW=check-{MARK} false"\n'
                f'check-timeout = "{DEADLINE}s"',
+    "url": f'[[service]]\nname = "web"\nport = 80\ncheck = "http:/health?token=query-{MARK}"',
     "handler": f'[[handler]]\nmatch = {{ type = "user" }}\nrun = ["/bin/false", "run-{MARK}"]',
 }
 # Mistakes that people make in these settings.
@@ -83,11 +84,19 @@ class SecretsTest(RackTest):
         host.says("send hello", 0)
         until(lambda: "handler.failed" in host.log())
         cursor = host.get("/v1/cursors")["cursors"][0]["name"]
-        answers = list(routes.walk(host, ["db:5432", "n1", cursor], BODIES))
+        answers = list(routes.walk(host, ["db:5432", "web:80", "n1", cursor], BODIES))
         assert len(answers) > 300
         leaks = [(request, shown(str(answer), key)) for request, answer in answers]
         assert not any(each[1] for each in leaks), [each for each in leaks if each[1]]
         assert shown(host.log() + read(f"{host.data}/history.jsonl"), key) == []
+
+    def test_config_show_hides_what_its_help_says(self) -> None:
+        host = self.rack.add()
+        write(f"{self.rack.folder}/muster.toml", "\n".join(SECRETS.values()))
+        said = host.says(f"config show --config {self.rack.folder}/muster.toml", 0)
+        assert set(re.findall(rf"(\w+)-{MARK}", said)) == {"join", "env", "check", "query", "run"}
+        host.says("config show --help", 0, "Passwords in the datastore URL are hidden",
+                  "Everything else is printed as written")
 
     def test_no_mistake_in_a_closed_file_shows_its_secret(self):
         host = start_with_secrets(self.rack)

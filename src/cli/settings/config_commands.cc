@@ -296,8 +296,11 @@ const CommandText kConfigShowText = {
   muster config show --tolerance 2s -o json
 )",
     R"(Accepts the same flags, environment variables and config file as 'muster agent'.
-The output is a config file with all defaults filled in. Disabled options are omitted. Passwords are
-hidden, as are values that look like an encryption key.
+The output is a config file with all defaults filled in. Disabled options are omitted.
+
+Passwords in the datastore URL are hidden. So is a top-level value that looks like an encryption
+key, unless it is the name or part of a list. Everything else is printed as written, including the
+commands and URLs of health checks, handlers and --join, so review the output before you share it.
 
 With --origin, each line ends with 'flag', 'environment NAME', 'file FILE, line N' or 'default'.
 )"};
