@@ -1,5 +1,6 @@
 """A service that is down says why on its own host, and only its reason reaches other hosts."""
 
+import json
 import os
 import sys
 
@@ -96,6 +97,18 @@ class DownServicesTest(RackTest):
         program.wait()
         listen(host, "0.0.0.0")
         host.says("doctor", 0, "services ok 1 service on this host, none down")
+
+    def test_a_service_that_was_up_for_long_is_listed_as_down_after_a_start(self) -> None:
+        healthy = write(f"{self.rack.folder}/healthy", "")
+        host = start_with_checks(self.rack, db=f"exec:test -e {healthy}")
+        host.says("services", 0, "1 up")
+        host.stop()
+        saved = json.loads(read(f"{host.data}/extended.json"))
+        saved["services"][0]["since_us"] -= 3600 * 10**6
+        write(f"{host.data}/extended.json", json.dumps(saved), 0o600)
+        os.remove(healthy)
+        host.start()
+        until(lambda: reasons(host), {"db": "exit code 1"})
 
     def test_a_service_of_the_api_says_why_it_is_down(self):
         host, = self.rack.start(1)

@@ -150,7 +150,9 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   const bool is_known = status < kStatusNames.size() && (is_same_run || own.order.check.empty());
   own.order.status = is_known ? static_cast<ServiceStatus>(status) : ServiceStatus::kDown;
   own.order.reason = is_known ? Clean(entry.reason) : kUnchecked;
-  const int64_t age_us = runtime::UnixMicrosNow() - entry.since_us;
+  // The saved time belongs to the saved status.
+  const bool has_same_status = static_cast<size_t>(own.order.status) == status;
+  const int64_t age_us = has_same_status ? runtime::UnixMicrosNow() - entry.since_us : 0;
   own.since = runtime::MonotonicNow() - Duration::Micros(std::max<int64_t>(age_us, 0));
 }
 
