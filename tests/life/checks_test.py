@@ -83,6 +83,14 @@ while client := server.accept()[0]:
         print(port, outcome, file=file)
 """
 
+CLOSER = """
+import socket
+port = socket.create_server(("", 81))
+while client := port.accept()[0]:
+    client.recv(4096)
+    client.close()
+"""
+
 COUNTER = """
 import socket
 port = socket.create_server(("", 8080))
@@ -205,6 +213,25 @@ class ChecksTest(RackTest):
         os.remove(ca)
         assert f"check-ca: cannot read {ca}" in host.muster(
             f"config check {self.rack.folder}/muster.toml")
+
+    def test_advice_covers_logins_sni_and_other_protocols(self) -> None:
+        closed = "https://127.0.0.1:81/"
+        host = configured(
+            self.rack, login="http:/401", proxy="http://127.0.0.1:81/",
+            unnamed=(closed, {"insecure": True}),
+            named=(closed, {"insecure": True, "host": "web.test"}))
+        serve(host, "0.0.0.0", 8080)
+        listen(host, 81, CLOSER)
+        host.start()
+        host.get("/v1/services/api:8080", "PUT", '{"check": "http:/401"}')
+        for service, part in {"login": "exec:curl -fsS --netrc-file FILE URL",
+                              "api": "accept 401 with check_status",
+                              "proxy": "for gRPC or the PROXY protocol, see checks.md",
+                              "unnamed": "(SNI), set check-host",
+                              "named": "the TLS handshake failed"}.items():
+            until(lambda: part in str(logged(host, service)))
+        assert "exec:" not in str(logged(host, "api"))  # the API rejects commands
+        assert "check-host" not in str(logged(host, "named"))
 
     def test_the_rest_of_a_response_is_read_within_limits(self):
         _, certificate = make_certificate(self.rack)

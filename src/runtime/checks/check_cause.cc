@@ -60,6 +60,8 @@ std::string TlsOr(const CheckTarget& target, const char* remedy) {
       target.has_tls ? "" : "if the port needs TLS, change http to https; otherwise ", remedy);
 }
 
+constexpr char kOtherProtocols[] = "; for gRPC or the PROXY protocol, see checks.md in the manual";
+
 Error ExplainHttpStatus(const CheckTarget& target, int status) {
   const std::string host = target.Option("host");
   if (status == 404) {
@@ -71,9 +73,12 @@ Error ExplainHttpStatus(const CheckTarget& target, int status) {
             TlsOr(target, "set the Host header with ") + host};
   }
   if (status == 401 || status == 403) {
-    return {errors::kCheckFailed, "the health check does not send credentials",
-            absl::StrCat("use a path that this host can access without authentication, or accept ",
-                         status, " with ", target.Option("status"))};
+    const bool can_log_in = status == 401 && target.source != CheckSource::kApi;
+    return {
+        errors::kCheckFailed, "the health check does not send credentials",
+        absl::StrCat("use a path that this host can access without authentication, or accept ",
+                     status, " with ", target.Option("status"),
+                     can_log_in ? "; to log in, use exec:curl -fsS --netrc-file FILE URL" : "")};
   }
   if (status < 300 || status > 399) return {};
   return {errors::kCheckFailed, "the health check does not follow redirects",
@@ -181,10 +186,11 @@ Error FindCause(const CheckTarget& target, const Address& where, const CheckResu
       return {errors::kCheckFailed,
               target.has_tls ? "the service does not use HTTP/1.1 on this port"
                              : "the service uses TLS or a protocol other than HTTP on this port",
-              TlsOr(target, "use a tcp check, or correct the port in ") + PlaceOfPort(owner)};
+              TlsOr(target, "use a tcp check, or correct the port in ") + PlaceOfPort(owner) +
+                  kOtherProtocols};
     case CheckResult::Kind::kHungUp:
       return {errors::kCheckFailed, "the port accepts the connection, but sends no response",
-              TlsOr(target, "see the service's log")};
+              TlsOr(target, "see the service's log") + kOtherProtocols};
     case CheckResult::Kind::kHttpStatus:
       return ExplainHttpStatus(target, result.number);
     case CheckResult::Kind::kExitCode:

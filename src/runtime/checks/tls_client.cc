@@ -110,7 +110,15 @@ CheckResult NoClientCertificate() {
                     "use a tcp check, or a command such as exec:curl -fsS --cert FILE URL");
 }
 
-CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_established) {
+CheckResult HandshakeFailure(const CheckTarget& target, std::string fact, const char* remedy) {
+  const std::string sni = absl::StrCat("if the server requires a host name (SNI), set ",
+                                       target.Option("host"), "; otherwise ");
+  return TlsFailure("the TLS handshake failed", std::move(fact),
+                    (target.host.is_set() ? "" : sni) + remedy);
+}
+
+CheckResult SessionFailure(gnutls_session_t session, const CheckTarget& target, ssize_t error,
+                           bool is_established) {
   const bool is_alert = error == GNUTLS_E_FATAL_ALERT_RECEIVED;
   // In TLS 1.3, a client learns only after its handshake that the server has refused it.
   if (is_alert && gnutls_certificate_client_get_request_status(session) != 0) {
@@ -120,9 +128,9 @@ CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_esta
   if (error == GNUTLS_E_KEY_USAGE_VIOLATION)
     return InvalidCertificate(kKeyUsageFault, kKeyUsageRemedy);
   if (is_alert && gnutls_alert_get(session) == GNUTLS_A_HANDSHAKE_FAILURE) {
-    return TlsFailure("the TLS handshake failed",
-                      "the server rejects the ciphers or the host name of the health check",
-                      kCipherRemedy);
+    return HandshakeFailure(target,
+                            "the server rejects the ciphers or the host name of the health check",
+                            kCipherRemedy);
   }
   if (error == GNUTLS_E_UNEXPECTED_PACKET || error == GNUTLS_E_UNEXPECTED_PACKET_LENGTH ||
       error == GNUTLS_E_RECORD_OVERFLOW) {
@@ -133,9 +141,10 @@ CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_esta
                                      : gnutls_strerror(static_cast<int>(error));
   std::string said = words == nullptr ? "unknown alert" : words;
   if (said.ends_with('.')) said.pop_back();
-  return TlsFailure("the TLS handshake failed", "GnuTLS reports: " + said,
-                    "the port must offer TLS 1.2 or 1.3, and accept the host name that the check "
-                    "sends; if it has no TLS, change https to http");
+  return HandshakeFailure(
+      target, "GnuTLS reports: " + said,
+      "the port must offer TLS 1.2 or 1.3, and accept the host name that the check "
+      "sends; if it has no TLS, change https to http");
 }
 
 // Repeats `step` after a signal, a warning, or a message that only GnuTLS needs.
@@ -150,7 +159,8 @@ ssize_t Completed(Step step) {
   }
 }
 
-CheckResult SendAndRead(gnutls_session_t session, std::string_view request) {
+CheckResult SendAndRead(gnutls_session_t session, const CheckTarget& target,
+                        std::string_view request) {
   while (!request.empty()) {
     const ssize_t sent =
         Completed([&] { return gnutls_record_send(session, request.data(), request.size()); });
@@ -162,7 +172,7 @@ CheckResult SendAndRead(gnutls_session_t session, std::string_view request) {
   while (true) {
     const ssize_t size =
         Completed([&] { return gnutls_record_recv(session, buffer.data(), buffer.size()); });
-    if (size <= 0) return SessionFailure(session, size, true);
+    if (size <= 0) return SessionFailure(session, target, size, true);
     if (auto result = answer.Add({buffer.data(), static_cast<size_t>(size)})) {
       return *std::move(result);
     }
@@ -254,9 +264,9 @@ CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& hos
   if (end == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {
     return CertificateFailure(gnutls_session_get_verify_cert_status(session), target, host);
   }
-  if (end < 0) return SessionFailure(session, end, false);
+  if (end < 0) return SessionFailure(session, target, end, false);
   established();
-  CheckResult result = SendAndRead(session, request);
+  CheckResult result = SendAndRead(session, target, request);
   if (result.kind == CheckResult::Kind::kHttpStatus) RecordCloseNotify(session, close_notify);
   // nginx ends the handshake without one, and then refuses the request.
   if (result.kind == CheckResult::Kind::kHttpStatus && result.number == 400 &&
