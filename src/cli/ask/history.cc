@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <span>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
@@ -51,11 +53,23 @@ std::string ZoneSentence(const Incident& incident, bool all) {
   return text;
 }
 
+// The incident's verb phrase, in the plural if it is about several members.
+std::string Predicate(const Incident& incident) {
+  constexpr std::pair<std::string_view, std::string_view> kPlurals[] = {
+      {"was ", "were "}, {"is ", "are "}, {"has ", "have "}};
+  for (const auto& [singular, plural] : kPlurals) {
+    if (incident.members.size() > 1 && incident.what.starts_with(singular)) {
+      return std::string(plural) + incident.what.substr(singular.size());
+    }
+  }
+  return incident.what;
+}
+
 // "web-1, web-2 failed together; not back: web-2. The host is down, or cut off from the network".
 std::string Sentence(const Incident& incident, bool all) {
   if (incident.is_lost_zone) return ZoneSentence(incident, all);
   std::string text = Names(incident.members, all);
-  if (!incident.what.empty()) text += (text.empty() ? "" : " ") + incident.what;
+  if (!incident.what.empty()) text += (text.empty() ? "" : " ") + Predicate(incident);
   if (!incident.missing.empty()) text += "; not recovered: " + Names(incident.missing, all);
   if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + incident.why;
   return text;

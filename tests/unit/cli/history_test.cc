@@ -28,6 +28,16 @@ TEST_F(HistoryTest, ALineForEachIncident) {
   EXPECT_TRUE(out_.starts_with("2026-11-20T11:58:00Z"));
 }
 
+TEST_F(HistoryTest, SeveralMembersGetAPluralVerb) {
+  const auto away = [](const std::string& name) {
+    return R"({"id":"3-3","time":"2026-11-20T11:58:00.250Z","type":"member.away","member":)"
+           R"({"name":")" +
+           name + R"(","id":")" + name + R"("},"from":"alive","to":"away"})";
+  };
+  agent_.On("GET /v1/history?since=1h", "[" + away("a") + "," + away("b") + "]\n");
+  EXPECT_TRUE(HasPart(OutputOf("history --since 1h"), "a, b were away"));
+}
+
 TEST_F(HistoryTest, JsonHasEachChange) {
   EXPECT_EQ(OutputOf("history -o json"),
             "[" + std::string(kFailedEarlier) + "," + kReturned + "]\n");
