@@ -165,8 +165,12 @@ std::optional<CheckAnswer> CheckZones(const Patient& subject) {
   if (subject.status.own.is_isolated || subject.backend.is_address_gone()) {
     return Skipped("this agent is isolated, so it cannot check the zones");
   }
-  return Ok(absl::StrCat(live.empty() ? "no zone is lost" : "members are up in " + List(live),
-                         down.empty() ? "" : "; note: no member is up in " + List(down)));
+  std::string finding = live.empty() ? "no zone is lost" : "members are up in " + List(live);
+  if (!down.empty()) finding += "; note: no member is up in " + List(down);
+  if (const size_t zoneless = census.up_without_zone(); zoneless > 0 && !live.empty()) {
+    finding += "; note: no zone is set on " + Members(zoneless);
+  }
+  return Ok(finding);
 }
 
 CheckAnswer CheckClock(const Patient& subject) {

@@ -34,6 +34,7 @@ void ZoneCensus::Add(std::string_view zone, std::string_view status, std::string
                      int64_t since_us) {
   const bool is_up = model::IsUp(status);
   if (is_up && zone != own_zone_) ++far_up_;
+  if (is_up && zone.empty()) ++up_without_zone_;
   if (zone.empty()) return;
   auto found = zones_.find(zone);
   if (found == zones_.end()) found = zones_.emplace(zone, Zone()).first;

@@ -44,6 +44,7 @@ class ZoneCensus {
   // By name: those with a live member; those with none, but with a failed member.
   std::vector<std::string> Live() const;
   std::vector<std::string> Down() const;
+  size_t up_without_zone() const { return up_without_zone_; }
 
  private:
   enum class Sign : uint8_t { kSilent, kLossy, kHostAnswers };
@@ -64,6 +65,7 @@ class ZoneCensus {
   std::string own_zone_;
   int64_t together_us_;  // failures that are closer than this can have one cause
   size_t far_up_ = 0;    // live members outside the own zone
+  size_t up_without_zone_ = 0;
   std::map<std::string, Zone, std::less<>> zones_;
 };
 

@@ -170,6 +170,13 @@ TEST_F(LostZones, Status) {
                 std::string(kAms) + "\"}]");
 }
 
+TEST_F(LostZones, DoctorCountsLiveMembersWithoutAZone) {
+  Fail("", {-3600});
+  EXPECT_EQ(Check("zones").finding, "members are up in fra");
+  Add("", wire::State::kAlive, 0, wire::Reason::kNone);
+  EXPECT_EQ(Check("zones").finding, "members are up in fra; note: no zone is set on 1 member");
+}
+
 TEST_F(LostZones, DoctorSaysItOnce) {
   Fail("old", {-3600});
   EXPECT_EQ(Check("zones").finding, "members are up in fra; note: no member is up in old");
