@@ -165,7 +165,8 @@ KeptFile::KeptFile(FolderWriter* folder, FolderWriter::File file,
       snapshot_(std::move(snapshot)),
       timer_(folder->loop(), runtime::Timer::kBackground) {
   folder_.OnFlush(file, [this] {
-    if (due_ms_ != kSaved) Write();
+    // The snapshot of a long list is one piece of it, and asks for the next.
+    while (due_ms_ != kSaved) Write();
   });
 }
 

@@ -117,7 +117,12 @@ void HostLines::WantWhole() {
 FolderWriter::Job HostLines::NextJob() {
   if (disk_->TakeFailure()) {
     WantWhole();
-    next_ = hosts_.size();
+    // This version ends with the error. If the next one began here, a caller that takes all jobs
+    // at once would never finish on a disk that keeps failing.
+    if (has_more()) {
+      next_ = hosts_.size();
+      return [disk = disk_] { return disk->Write({}); };
+    }
   }
   if (!has_more()) {
     next_ = 0;

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "tests/testing/temp_folder.h"
+#include "tests/unit/member/test_host.h"
+#include "tests/unit/runtime/loop.h"
 
 namespace muster::member {
 namespace {
@@ -95,6 +97,28 @@ TEST_F(HostLinesTest, AfterAnErrorTheListIsWrittenWhole) {
   Set(2, "new");
   EXPECT_FALSE(lines_.NextJob()().ok());
   EXPECT_EQ(Save(), 3);
+  EXPECT_TRUE(IsTrue());
+}
+
+TEST_F(HostLinesTest, AnErrorEndsTheVersionEvenIfTheDiskKeepsFailing) {
+  std::filesystem::create_directory(path_ + ".new");
+  lines_.WantWhole();
+  EXPECT_FALSE(lines_.NextJob()().ok());
+  EXPECT_FALSE(lines_.NextJob()().ok());
+  EXPECT_FALSE(lines_.has_more());
+  std::filesystem::remove(path_ + ".new");
+  Set(1, "new");
+  EXPECT_EQ(Save(), 3);
+  EXPECT_TRUE(IsTrue());
+}
+
+TEST_F(HostLinesTest, AFlushWaitsForTheLastPieceOfALongList) {
+  for (uint64_t i = 1; i <= 20 * HostLines::kHostsAtOnce; ++i) Set(i, "new");
+  runtime::Loop loop;
+  FolderWriter writer(loop.get(), folder_ / "");
+  KeptLists lists(&writer, FolderWriter::kServers, {lines_});
+  lists.NoteChange(0, HostId{1, 1}, KeptFile::kPauseMs);
+  EXPECT_TRUE(Flush(loop, writer));
   EXPECT_TRUE(IsTrue());
 }
 
