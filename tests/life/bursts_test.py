@@ -63,6 +63,19 @@ class BurstsTest(RackTest):
         send_lines(sender, 6000)
         until(lambda: seen() == ["x" * 300] * taken + [str(number) for number in range(6000)])
 
+    def test_an_event_that_waits_for_an_earlier_one_is_not_confirmed(self):
+        sender, reader = self.rack.start(2)
+        seen = follow(reader)
+        reader.drop("udp length > 800")
+        sender.succeeds(f"send note {'long':.<2000}")
+        said = sender.muster("send note short --key k --retain --wait all --timeout 1s")
+        assert said.startswith("4 ") and "not confirmed by: n2" in said, (said, seen())
+        assert seen() == []
+        reader.drop()
+        sender.succeeds("send note last --key k --retain --wait all")
+        assert [each["payload"] for each in reader.get("/v1/retained")["events"]] == ["last"]
+        until(seen, ["long", "short", "last"])
+
     def test_a_line_leaves_before_the_input_has_ended(self):
         host, = self.rack.start(1)
         seen = follow(host)

@@ -21,6 +21,17 @@ Range RangeOf(const auto& message, const Roster& roster) {
   return {message.range.first, message.range.last, message.is_for_zone ? roster.own_zone() : 0};
 }
 
+// The answer of a member that has the event, and has delivered its sender's events up to `latest`.
+// An event that waits for earlier ones is neither on disk nor with readers, so it gets no receipt.
+// Receipts use flights for a single id, which "busy" ends without sending the event again.
+Answer AnswerOfHolder(const auto& message, const UserEvent& event, const Sequence& latest) {
+  const bool is_waiting = latest < event.sequence && !event.Follows(latest);
+  if (is_waiting && message.range.first == message.range.last) {
+    return {message.flight, false, {Answer::kBusy, 0}};
+  }
+  return {message.flight, true, {}};
+}
+
 }  // namespace
 
 Events::Events(const GuestTools& tools, const Start& start)
@@ -142,6 +153,9 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   if (fragment.flight != 0 && (event || fragment.is_last)) {
     Answer answer{fragment.flight, event != nullptr, {}};
     if (!event) answer.fragments = assembler_.Missing(sender, fragment.sequence);
+    if (event && !only_values_) {
+      answer = AnswerOfHolder(fragment, *event, delivery_.LatestOf(sender));
+    }
     mailer_.Send(source.from, answer);
   }
   if (event && !held) {
@@ -174,6 +188,9 @@ void Events::OnHave(const Source& source, const Have& have) {
   const UserEventRef event = history_.Find(have.sender, have.sequence);
   Answer answer{have.flight, event != nullptr, {}};
   if (!event) answer.fragments = assembler_.Missing(have.sender, have.sequence);
+  if (event && !only_values_) {
+    answer = AnswerOfHolder(have, *event, delivery_.LatestOf(have.sender));
+  }
   mailer_.Send(source.from, answer);
   if (event && history_.BeginRange(have.sender, have.sequence, RangeOf(have, roster_))) {
     spreader_.Cover(event, RangeOf(have, roster_), true);
