@@ -284,6 +284,27 @@ class ClustersTest(RackTest):
             until(lambda: values(host), {"db": "old", "old": "old"})
             host.says("status --check", 0)
 
+    def test_the_check_fails_if_a_lone_host_replaces_every_value(self):
+        hosts, lone = self.form("old", 3), self.start("new")
+        for key in ("db", "old"):
+            lone.succeeds(f"send config own --key {key} --retain")
+        for host in hosts[:2]:
+            rename(host, "new")
+            self.join(host, lone)
+            until(lambda: values(host), {"db": "own", "old": "own"})
+            host.says("status --check", 3, "were archived", "--restore")
+        hosts[0].succeeds("restart --restore old")
+        hosts[0].says("status --check", 0)
+
+    def test_a_move_into_a_cluster_that_has_every_key_passes_the_check(self):
+        prod, staging = self.form("prod", 2), self.form("staging", 2)
+        prod[0].succeeds("send config prod --key staging --retain --wait all")
+        rename(staging[0], "prod")
+        self.join(staging[0], prod[0])
+        until(lambda: values(staging[0]), {"db": "prod", "prod": "prod", "staging": "prod"})
+        until(lambda: json.loads(read(f"{staging[0].data}/last-change.json"))["unreviewed"], "")
+        staging[0].says("status --check", 0)
+
     def test_a_host_that_has_lost_the_setting_fails_the_check(self):
         host, peer = self.form("shop", 2)
         write(f"{host.data}.toml", "", 0o600)

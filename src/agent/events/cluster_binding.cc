@@ -321,7 +321,8 @@ void ClusterBinding::Decide() {
     case Action::kComplete:
       return Share(*contacts, verdict.action == Action::kComplete);
     case Action::kArchive:
-      return SetAside(node.member(verdict.members[0])->attributes().name);
+      return SetAside(node.member(verdict.members[0])->attributes().name,
+                      ownership::HasLoneHost(node.id(), *contacts));
   }
 }
 
@@ -367,7 +368,7 @@ void ClusterBinding::Share(const std::vector<ownership::Contact>& contacts, bool
   if (has_changed || !is_pending_) note_file_.Save(NoteText());
 }
 
-void ClusterBinding::SetAside(const std::string& stranger) {
+void ClusterBinding::SetAside(const std::string& stranger, bool has_lone_host) {
   const core::Node& node = member_.driver().node();
   // These were meant for the cluster with the new name.
   const auto is_of_this_run = [&node](const UserEventRef& value) {
@@ -377,7 +378,10 @@ void ClusterBinding::SetAside(const std::string& stranger) {
   for (const UserEventRef& value : member_.user_events().retained()) {
     if (!is_of_this_run(value)) keys.emplace(value->name, value->key);
   }
-  const ownership::Archive archive{had_values_ || !keys.empty(), note_.is_shared, note_.was_last};
+  const ownership::Archive archive{.has_values = had_values_ || !keys.empty(),
+                                   .was_shared = note_.is_shared,
+                                   .was_last = note_.was_last,
+                                   .has_lone_host = has_lone_host};
   EndPending(true);
   if (archive.has_values) last_.unreviewed = note_.cluster;
   SaveLast();

@@ -73,7 +73,7 @@ class ClusterBinding {
   void Decide();
   void AdmitIfAllAreAccepted();
   void Share(const std::vector<ownership::Contact>& contacts, bool is_complete);
-  void SetAside(const std::string& stranger);
+  void SetAside(const std::string& stranger, bool has_lone_host);
   void ReviewWhenFetched(const ownership::Archive& archive, const Keys& keys);
   void Command(const std::function<void()>& command);
   void Tell(std::string news);

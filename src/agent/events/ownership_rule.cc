@@ -102,8 +102,20 @@ bool ShowsCompletion(const Contact& contact) {
   return HasSameOrigin(contact) && contact.answer.stage == OriginStage::kRenamed;
 }
 
+bool HasLoneHost(const HostId& holder, std::span<const Contact> contacts) {
+  std::set<HostId> old_cluster = {holder};
+  for (const Contact& contact : contacts) {
+    if (contact.known == Known::kFormerPeer) old_cluster.insert(contact.id);
+  }
+  return std::ranges::any_of(contacts, [&old_cluster](const Contact& contact) {
+    return contact.known == Known::kStranger && contact.answer.stage == OriginStage::kNone &&
+           contact.answer.had_values && old_cluster.contains(contact.answer.first_peer);
+  });
+}
+
 bool NeedsReview(const Archive& archive) {
-  return archive.has_values && (archive.was_shared || archive.was_last || !archive.is_replaced);
+  return archive.has_values &&
+         (archive.was_shared || archive.was_last || archive.has_lone_host || !archive.is_replaced);
 }
 
 }  // namespace muster::agent::ownership

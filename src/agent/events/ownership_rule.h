@@ -51,11 +51,16 @@ bool HasSameOrigin(const Contact& contact);
 // Whether this answer shows that the rename of the holder's cluster is complete.
 bool ShowsCompletion(const Contact& contact);
 
+// Whether a contact has its own values, but had no peer before the holder or a former peer of it.
+// That is either a cluster of one host, or a new host of the renamed cluster.
+bool HasLoneHost(const HostId& holder, std::span<const Contact> contacts);
+
 struct Archive {
   bool has_values = false;
-  bool was_shared = false;   // under the new name
-  bool was_last = false;     // all former peers had left the old cluster before this host
-  bool is_replaced = false;  // the present cluster has its own value for each of the keys
+  bool was_shared = false;     // under the new name
+  bool was_last = false;       // all former peers had left the old cluster before this host
+  bool is_replaced = false;    // the present cluster has its own value for each of the keys
+  bool has_lone_host = false;  // as HasLoneHost()
 };
 
 // Whether the change may have been a rename after all, which only the operator knows.

@@ -369,6 +369,7 @@ TEST(OwnershipRuleTest, OnlyAnEvidentMoveNeedsNoReview) {
   EXPECT_TRUE(NeedsReview({.has_values = true}));
   EXPECT_TRUE(NeedsReview({.has_values = true, .was_shared = true, .is_replaced = true}));
   EXPECT_TRUE(NeedsReview({.has_values = true, .was_last = true, .is_replaced = true}));
+  EXPECT_TRUE(NeedsReview({.has_values = true, .is_replaced = true, .has_lone_host = true}));
 }
 
 // Other versions read these texts, so they never change.
