@@ -4,6 +4,7 @@ import concurrent.futures
 import os
 import signal
 import subprocess
+import time
 
 from programs_test import write
 from rack import DEADLINE
@@ -11,8 +12,10 @@ from rack import RackTest
 from rack import meet
 from rack import places
 from rack import save
+from rack import stays
 from rack import until
 from rack import with_tolerance
+from tests.harness import timing
 
 
 def value(host):
@@ -100,6 +103,25 @@ class EvidenceTest(RackTest):
             assert "the peer uses the key" in host.get("/v1/members")["warning"]
             until(lambda: host.get("/v1/status")["state"], "degraded")
         first.says("status --check", 0)
+
+    @timing.test(limit=2)
+    def test_two_new_hosts_do_not_confirm_each_other_while_a_settled_one_is_slow(self):
+        first, = self.rack.start(1)
+        first.succeeds("send config value --key db --retain")
+        first.succeeds("send note")  # a lone agent pushes its last event to its first peer
+        time.sleep(10)  # a member counts as settled after this time
+        # Only the join gets through.
+        first.drop("meta l4proto udp",
+                   "tcp dport 7946 tcp flags syn limit rate over 1/hour burst 1 packets")
+        second, third = self.rack.add(), self.rack.add()
+        third.flags = [f"--join={second.ip}"]
+        second.start()
+        until(lambda: second.get("/v1/status")["members"]["alive"], 2)
+        third.start()
+        stays(lambda: second.get("/v1/status")["state"] == "syncing" or value(second) != [])
+        first.drop()
+        for host in second, third:
+            until(lambda: value(host), ["value"])
 
     def test_a_wrong_key_fails_the_check_by_each_way_to_join(self):
         key, store = self.new_key(), f"--datastore=sqlite:{self.rack.folder}/rows.db"

@@ -130,6 +130,10 @@ const MemberView* CatchUp::TakeAsk() {
     return view_.Find(witness_);
   }
   const MemberView* peer = NextPeer();
+  // A peer that has just started may lack the same as we do, so it replaces no slow settled one.
+  const MemberView* witness = is_whole() ? nullptr : view_.FindOther(witness_);
+  const bool is_worth_waiting = witness != nullptr && witness->is_up() && IsSettled(*witness);
+  if (is_worth_waiting && peer != nullptr && !IsSettled(*peer)) return witness;
   if (peer != nullptr) SetWitness(peer);
   return peer;
 }
