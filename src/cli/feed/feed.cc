@@ -38,18 +38,28 @@ const std::vector<std::string> kKinds = {"nginx", "haproxy", "prometheus", "host
 
 bool IsTemplate(const std::string& kind) { return kind.find_first_of("/.") != std::string::npos; }
 
-Result<FeedTemplate> ReadTemplate(const std::string& path) {
+Result<std::string> ReadTemplateText(const std::string& path) {
   constexpr size_t kTemplateBytesMax = size_t{64} << 20;
-  const Result<std::string> text =
-      ReadUserFile({"template", path, kTemplateBytesMax, ExitCode::kUsage,
-                    "check the path, or use one of nginx, haproxy, prometheus, hosts"});
+  return ReadUserFile({"template", path, kTemplateBytesMax, ExitCode::kUsage,
+                       "check the path, or use one of nginx, haproxy, prometheus, hosts"});
+}
+
+struct LoadedTemplate {
+  std::string text;
+  FeedTemplate parsed;
+};
+
+Result<LoadedTemplate> ReadTemplate(const std::string& path) {
+  Result<std::string> text = ReadTemplateText(path);
   if (!text.ok()) return text.failure();
-  return FeedTemplate::Parse(path, *text);
+  Result<FeedTemplate> parsed = FeedTemplate::Parse(path, *text);
+  if (!parsed.ok()) return parsed.failure();
+  return LoadedTemplate{*std::move(text), *std::move(parsed)};
 }
 
 class Feed {
  public:
-  Feed(Context& context, const FeedOptions& options, std::optional<FeedTemplate> own)
+  Feed(Context& context, const FeedOptions& options, std::optional<LoadedTemplate> own)
       : context_(context),
         options_(options),
         template_(std::move(own)),
@@ -65,7 +75,7 @@ class Feed {
     return options_.kind == "prometheus" || !options_.haproxy_socket.empty();
   }
   bool IsOwn(std::string_view content) const {
-    if (template_) return template_->CouldHaveMade(content);
+    if (template_) return template_->parsed.CouldHaveMade(content);
     if (options_.kind != "prometheus") return HasHeadOfFeed(content);
     return content == "[]\n" || (content.starts_with(R"([{"targets":[")") &&
                                  content.find(R"("labels":{"__meta_muster_)") != content.npos);
@@ -77,6 +87,7 @@ class Feed {
   Result<Answer<api::ServicesAnswer>> Read(Duration longest);
   std::optional<Failure> Deliver(const api::ServicesAnswer& answer);
   void WarnOfKept(const api::ServicesAnswer& answer);
+  void WarnOfEditedTemplate();
   Result<std::string> Render(const std::vector<Instance>& up);
   Result<std::string> RenderHosts(const std::vector<Instance>& up);
   void WarnOnce(const std::string& warning) {
@@ -90,8 +101,9 @@ class Feed {
 
   Context& context_;
   const FeedOptions& options_;
-  const std::optional<FeedTemplate> template_;
+  const std::optional<LoadedTemplate> template_;
   std::optional<LongPoll> poll_;
+  bool is_template_edited_ = false;
   bool has_failed_ = false;
   bool is_doubtful_ = false;  // the last answer had a warning
   FlapFilter flaps_;
@@ -132,7 +144,7 @@ Outcome Feed::Run() {
 
 Result<Answer<api::ServicesAnswer>> Feed::Read(Duration longest) {
   // "Web" must not get the requests for "web" while that is down.
-  const bool wants_all_names = template_ && template_->has_dns_groups();
+  const bool wants_all_names = template_ && template_->parsed.has_dns_groups();
   const std::string status = !options_.status.empty() || wants_all_names ? options_.status
                              : WantsDraining()                           ? "up,draining"
                                                                          : "up";
@@ -222,8 +234,8 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
 }
 
 std::vector<Instance> Feed::WithoutFlapping(std::vector<Instance> up) {
-  FlapFilter::Choice choice =
-      flaps_.Choose(context_.clock.Now(), std::move(up), template_ && template_->has_groups());
+  FlapFilter::Choice choice = flaps_.Choose(context_.clock.Now(), std::move(up),
+                                            template_ && template_->parsed.has_groups());
   for (const Instance& each : choice.began_to_flap) {
     context_.output.Talk("warning: " + each.service + " at " + each.address.ToString() +
                          " is flapping; as long as another instance is stable, it is excluded "
@@ -233,9 +245,22 @@ std::vector<Instance> Feed::WithoutFlapping(std::vector<Instance> up) {
   return std::move(choice.listed);
 }
 
+void Feed::WarnOfEditedTemplate() {
+  std::error_code error;
+  // A pipe can be read only once. If the file is gone, there is nothing that a restart could apply.
+  if (options_.once || !std::filesystem::is_regular_file(options_.kind, error)) return;
+  const Result<std::string> text = ReadTemplateText(options_.kind);
+  if (!text.ok()) return;
+  const bool was_edited = std::exchange(is_template_edited_, *text != template_->text);
+  if (was_edited || !is_template_edited_) return;
+  context_.output.Talk("warning: the template " + TerminalSafe(options_.kind) +
+                       " has changed; the feed uses the previous version until you restart it");
+}
+
 Result<std::string> Feed::Render(const std::vector<Instance>& up) {
   if (template_) {
-    Result<FeedTemplate::Rendering> rendering = template_->Render(up, known_names_);
+    WarnOfEditedTemplate();
+    Result<FeedTemplate::Rendering> rendering = template_->parsed.Render(up, known_names_);
     if (!rendering.ok()) return rendering.failure();
     WarnOnce(rendering->warning);
     return std::move(rendering->text);
@@ -319,11 +344,11 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
 }
 
 Outcome RunFeed(Context& context, const FeedOptions& options) {
-  std::optional<FeedTemplate> own;
+  std::optional<LoadedTemplate> own;
   if (IsTemplate(options.kind)) {
-    Result<FeedTemplate> parsed = ReadTemplate(options.kind);
-    if (!parsed.ok()) return parsed.failure();
-    own = *std::move(parsed);
+    Result<LoadedTemplate> loaded = ReadTemplate(options.kind);
+    if (!loaded.ok()) return loaded.failure();
+    own = *std::move(loaded);
   }
   return Feed(context, options, std::move(own)).Run();
 }
@@ -387,6 +412,10 @@ The text between {{services}} and {{end}} is repeated for each service that has 
   {{services}}upstream {{service}} { {{each}}server {{address}}; {{end}} }{{end}}
 Use {{services|dns}} instead if the service names serve as host names. It warns about and omits
 names that are not valid in DNS or that differ only in case, such as 'Web' if 'web' also exists.
+
+The template is loaded only at startup. If you edit it, 'feed' prints a warning, and uses the
+previous version until you restart it. SIGHUP does not reload anything: it terminates 'feed', unless
+you started it with 'nohup'.
 )"};
 
 }  // namespace
