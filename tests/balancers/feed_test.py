@@ -1,8 +1,10 @@
 """What `muster feed` reports about its template, its options and a running HAProxy."""
 
+import shlex
 from pathlib import Path
 
 from scene import RemovedRackTest
+from tests.dns import unpacked
 from tests.life.rack import read
 from tests.life.rack import until
 
@@ -42,3 +44,30 @@ class FeedTest(RemovedRackTest):
         for line in f"{feed} --exec true", f"{feed} --check true", "events --exec true":
             self.host.says(f"{line} --exec-timeout 0s", 2, "bad value for --exec-timeout: '0s'")
         self.host.says(f"{feed} --exec-timeout 0s", 0)
+
+    def start_haproxy(self) -> tuple[str, str]:
+        """Starts it with one free slot. Returns its socket, and a synchronous reload command."""
+        socket, config = self.folder / "socket", self.folder / "config"
+        config.write_text(f"global\n maxconn 10\n stats socket {socket} level admin\n"
+                          "frontend http\n bind 127.0.0.1:8000\n")
+        self.list.write_text("backend web\n server-template web 1-1 0.0.0.0:80 disabled\n")
+        words = [*unpacked.command("haproxy"), "-q", "-f", str(config), "-f", str(self.list)]
+        process = self.host.spawn(*words)
+        until(socket.exists)
+        reload = f"{shlex.join(words)} -D -sf {process.pid} && touch {self.folder}/reloaded"
+        return str(socket), reload
+
+    def test_a_slot_shortage_that_the_command_resolves_causes_no_warning(self) -> None:
+        socket, reload = self.start_haproxy()
+        self.register(2)
+        self.start_feed("haproxy", "--haproxy-socket", socket, "--exec", reload)
+        until((self.folder / "reloaded").exists)
+        self.register(3)
+        self.wait_for_port(3)
+        self.assertNotIn("no free server slot", self.host.log())
+
+    def test_a_slot_shortage_that_remains_causes_a_warning(self) -> None:
+        socket, _ = self.start_haproxy()
+        self.register(2)
+        self.start_feed("haproxy", "--haproxy-socket", socket, "--exec", "true")
+        until(lambda: f"reload HAProxy, and check that it reads {self.list}" in self.host.log())

@@ -103,19 +103,30 @@ void Delivery::Take(std::string text, std::vector<Instance> instances, size_t he
 
 bool Delivery::Run() {
   if (!has_list_) return false;
-  const bool has_haproxy_all =
-      haproxy_ && haproxy_problem_.Note(haproxy_->UpdateAll(options_.service, instances_));
+  const bool is_file = !options_.to.empty() && options_.to != "-";
+  const std::optional<Failure> failure =
+      haproxy_ ? haproxy_->UpdateAll(options_.service, instances_) : std::nullopt;
+  const bool needs_new_slots = is_file && failure && haproxy_->lacks_slots();
+  const bool has_haproxy_all = haproxy_ && !needs_new_slots && haproxy_problem_.Note(failure);
   if (context_.clock.Now() >= next_look_) {
     const Result<bool> changed = Write();
     const bool is_urgent = !changed.ok() && options_.check.empty();
-    const bool is_file = !options_.to.empty() && options_.to != "-";
     next_look_ = is_file ? context_.clock.Now() + (is_urgent ? kCheckPeriod : kLookPeriod)
                          : TimePoint::Never();
     is_new_ = !file_problem_.Note(changed.error());
     // An HAProxy that took all changes through its socket needs no reload.
     if (changed.ok() && *changed && !has_haproxy_all) WantCommand();
   }
+  if (needs_new_slots) NoteSlotShortage(*failure);
   return !is_new_ && RunCommand() && (!haproxy_ || has_haproxy_all);
+}
+
+void Delivery::NoteSlotShortage(Failure shortage) {
+  const bool is_reload_due = !is_new_ && wants_command_ && !command_problem_.exists();
+  if (is_reload_due) return;
+  shortage.remedy =
+      "reload HAProxy, and check that it reads " + options_.to + ", to which the feed adds slots";
+  haproxy_problem_.Note(shortage);
 }
 
 Duration Delivery::patience() const {

@@ -28,6 +28,7 @@ class LastingProblem {
   bool Note(const std::optional<Failure>& failure);
   // The next failure gets a warning, even if the problem is the same.
   void WarnAgain() { has_warned_ = false; }
+  bool exists() const { return !what_.empty(); }
 
  private:
   Output& output_;
@@ -62,6 +63,8 @@ class Delivery {
   std::optional<Failure> Check(const std::string& path, const std::string& content);
   // Keeps a copy of content that is about to get lost.
   std::optional<Failure> Rescue(const std::string& old);
+  // The file has enough slots, so this warns only if --exec is not about to reload HAProxy.
+  void NoteSlotShortage(Failure shortage);
   // --exec runs after changes, and again if it fails or hangs. Many changes in a row become a few
   // runs.
   void WantCommand();

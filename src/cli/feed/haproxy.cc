@@ -248,15 +248,20 @@ Result<std::string> HaproxySocket::Ask(const std::string& command) const {
 std::optional<Failure> HaproxySocket::UpdateAll(const std::string& services,
                                                 const std::vector<Instance>& instances) {
   std::optional<Failure> first;
+  bool lacks_slots = false;
   for (const auto& [backend, own] : ByBackend(services, instances)) {
     const std::optional<Failure> failure = Update(backend, own);
-    if (!first) first = failure;
+    if (first) continue;
+    first = failure;
+    lacks_slots = lacks_slots_;
   }
+  lacks_slots_ = lacks_slots;
   return first;
 }
 
 std::optional<Failure> HaproxySocket::Update(const std::string& backend,
                                              const std::vector<Instance>& instances) {
+  lacks_slots_ = false;
   const Result<std::string> state = Ask("show servers state " + backend);
   if (!state.ok()) return state.failure();
   std::vector<HaproxyServer> slots = ReadSlots(backend, *state);
@@ -288,6 +293,7 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
                    std::string(Trim(*answer)), RemedyFor(*answer, backend)};
   }
   if (plan.homeless == 0) return std::nullopt;
+  lacks_slots_ = true;
   return Failure{errors::kHaproxyRefuses,
                  "HAProxy has no free server slot for " +
                      Counted(static_cast<int64_t>(plan.homeless), "instance") + " of " + backend,

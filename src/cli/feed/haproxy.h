@@ -77,10 +77,13 @@ class HaproxySocket {
   // The same for each of `services`, which has commas between them.
   std::optional<Failure> UpdateAll(const std::string& services,
                                    const std::vector<Instance>& instances);
+  // Whether the failure that the last update returned is a shortage of slots.
+  bool lacks_slots() const { return lacks_slots_; }
 
  private:
   std::string path_;
   Output* output_;
+  bool lacks_slots_ = false;
   std::map<std::string, OperatorHolds> holds_;  // by backend
   std::set<std::string> weighted_;              // backends that have had an instance with a weight
 };

@@ -402,6 +402,7 @@ TEST_F(HaproxyFeedTest, WithoutAFreeServerItIsReloaded) {
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(CountOf(err_, "HAProxy has no free server slot for 1 instance of web"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "try: reload HAProxy, and check that it reads " + feed_.to), 1u) << err_;
   EXPECT_EQ(process_.runs.size(), 1u);
 }
 
