@@ -392,9 +392,10 @@ haproxy: writes a complete 'backend' named after the service. Pass this file to 
 second '-f', after your own. The backend inherits settings such as 'balance' from your last
 'defaults' section. With --haproxy-socket, each change is applied to a running HAProxy immediately,
 without a reload, and draining instances finish their requests. The socket needs 'level admin'. A
-server that you set to 'maint' or 'drain' stays that way until you set it to 'ready'. In this mode,
-HAProxy reads the file at startup, and the file includes spare server slots. When all slots are in
-use, 'feed' runs --exec, which should reload HAProxy. Without --to, write the backend yourself:
+server that you set to 'maint' or 'drain' stays that way until you set it to 'ready' or HAProxy
+reloads. Do not load a 'server-state-file' for this backend. In this mode, HAProxy reads the file at
+startup, and the file includes spare server slots. When all slots are in use, 'feed' runs --exec,
+which should reload HAProxy. Without --to, write the backend yourself:
   backend web
     server-template web 1-20 0.0.0.0:80 disabled
 

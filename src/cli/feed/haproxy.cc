@@ -277,8 +277,8 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   for (const HaproxyServer& slot : holds_[backend].Mark(&slots, instances)) {
     const std::string name = TerminalSafe(backend + "/" + slot.name);
     output_->Talk(name + " (" + slot.address.ToString() + ") was set to '" + WordOf(slot.state) +
-                  "' in HAProxy, and stays that way until you run: set server " + name +
-                  " state ready");
+                  "' in HAProxy, and stays that way until HAProxy reloads or you run: set server " +
+                  name + " state ready");
   }
   if (std::ranges::any_of(instances, [](const Instance& each) { return each.weight != 0; })) {
     weighted_.insert(backend);
