@@ -42,8 +42,9 @@ void SelfReport::TellListening(const Settings& settings, const std::vector<std::
   if (driver_.join_state() == core::JoinState::kAlone) {
     const char* const text =
         HasSharedDatastore(settings) ? "looking for other members in the datastore"
-        : settings.seeds.empty()     ? "no --join: waiting for other members"
-                                     : "--join points to this agent: waiting for other members";
+        : settings.seeds.empty()
+            ? "no --join: waiting for other members"
+            : "--join lists only the advertised address: waiting for other members";
     Announce(text, runtime::DetailLine("alone", text));
   }
 }

@@ -244,7 +244,7 @@ void Dialler::Join(const std::vector<std::string>& targets, Driver::JoinResult o
 }
 
 bool Dialler::joins_only_itself() const {
-  return seeds_->error().ok() &&
+  return seeds_->error().ok() && probe_.error().ok() &&
          seeds_->addresses() == std::vector{node_->identity().attributes.address};
 }
 

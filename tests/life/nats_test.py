@@ -81,6 +81,8 @@ class NatTest(RackTest):
             host.start()
             host.says("status --check", 3, f"{first.ip}:7946 leads to another agent", "--advertise")
             host.says("doctor", 3, "address wrong")
+            host.says("status", 0, "Ready no")
+            host.says("members", 0, "warning: this agent has not joined")
             host.says(f"join {first.ip}", 1, "according to --advertise, but it listens on")
             assert "leads to another agent" in host.log()
         meet([first])
