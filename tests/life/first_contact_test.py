@@ -79,6 +79,6 @@ class FirstContactTest(RackTest):
         second.start("RESOLV_MULTI=on")
         said = second.muster("join more.test")
         self.assertEqual(said.count("failed not tried"), 1, said)
-        self.assertRegex(said, "^1 .*only 256 in total try: pass the IP address")
+        self.assertRegex(said, "^1 .*only 256 in total; pass the IP address")
         second.succeeds("join seeds.test")
         meet([first, second])
