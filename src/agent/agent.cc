@@ -65,6 +65,10 @@ ExitCode CheckAndRun(const Config& config) {
   }
   if (HasSecrets(prepared)) ForbidCoreDumps();
   if (handover.is_trial) {
+    if (const absl::Status log = CheckLogFile(prepared.settings.log_file); !log.ok()) {
+      PrintFailure(log, /*with_link=*/false);
+      return ExitCode::kError;
+    }
     std::fputs(Trial::PassedLines(kVersion).c_str(), stdout);
     return ExitCode::kOk;
   }

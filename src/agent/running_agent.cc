@@ -18,6 +18,7 @@
 #include "src/agent/common/print_failure.h"
 #include "src/agent/datastore/sealed_store.h"
 #include "src/agent/events/event_ids.h"
+#include "src/agent/restart_checks.h"
 #include "src/agent/start/config_warnings.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
@@ -32,7 +33,6 @@
 #include "src/dns/settings.h"
 #include "src/member/common/start_failure.h"
 #include "src/runtime/event_log.h"
-#include "src/runtime/host_addresses.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/child.h"
 #include "src/runtime/programs/environment.h"
@@ -72,11 +72,19 @@ void ReserveCursors(const std::vector<HandlerSettings>& handlers, EventKeeper* e
   }
 }
 
-// A socket that stays at its address is handed over, even if the host has lost that address.
-absl::Status TryNewListener(const char* flag, const Address& wanted, const Address& running) {
-  const bool is_new = wanted.is_set() && wanted != running;
-  if (!is_new || runtime::CanListenAt(wanted)) return absl::OkStatus();
-  return runtime::BindError("TCP", wanted, UV_EADDRNOTAVAIL, flag);
+// The settings that a restart would use, and whether their paths are usable.
+struct NextStart {
+  std::optional<Settings> settings;
+  absl::Status paths;
+};
+
+NextStart ReadNextStart(const Config& config, const PathsInUse& running) {
+  const absl::StatusOr<Config> fresh = config.reload ? config.reload() : config;
+  // The installed program has accepted the file. It may know options that this one does not.
+  if (!fresh.ok()) return {};
+  const CheckedSettings checked = CheckSettings(*fresh, member::ReadHostFacts());
+  return {checked.settings,
+          checked.problems.empty() ? CheckNewPaths(checked.settings, running) : absl::OkStatus()};
 }
 
 }  // namespace
@@ -502,31 +510,32 @@ void RunningAgent::TryProgram(Lifecycle::Tried done) {
   program_ = *std::move(program);
   trial_.Start(&loop_, program_, [this, tried](const auto& version) {
     if (!version.ok()) return tried(version);
-    disk_.Ask(
-        [config = config_]() -> std::optional<Settings> {
-          const absl::StatusOr<Config> fresh = config.reload ? config.reload() : config;
-          // The installed program has accepted the file. It may know options that this one does
-          // not.
-          if (!fresh.ok()) return std::nullopt;
-          return CheckSettings(*fresh, member::ReadHostFacts()).settings;
-        },
-        [this, tried, version](const Error& unread, const std::optional<Settings>& wanted) {
-          if (!unread.ok()) {
-            return tried(unread.At("cannot read the configuration files")
-                             .WithKind(errors::Kind::kFailedPrecondition));
-          }
-          next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
-          const absl::Status usable = wanted ? TryNewAddresses(*wanted) : absl::OkStatus();
-          tried(usable.ok() ? version : usable);
-        });
+    const PathsInUse paths = {settings_.data_dir, member_.identity().folder.lock_fd(),
+                              settings_.socket_path, settings_.socket_group};
+    disk_.Ask([config = config_, paths] { return ReadNextStart(config, paths); },
+              [this, tried, version](const Error& unread, const NextStart& next) {
+                if (!unread.ok()) {
+                  return tried(unread.At("cannot read the configuration files")
+                                   .WithKind(errors::Kind::kFailedPrecondition));
+                }
+                if (!next.paths.ok()) {
+                  return tried(Error::Of(next.paths).WithKind(errors::Kind::kFailedPrecondition));
+                }
+                const std::optional<Settings>& wanted = next.settings;
+                next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
+                const absl::Status usable = wanted ? TryNewAddresses(*wanted) : absl::OkStatus();
+                tried(usable.ok() ? version : usable);
+              });
   });
 }
 
 absl::Status RunningAgent::TryNewAddresses(const Settings& wanted) {
   const member::HostFacts host = member::ReadHostFacts();
   absl::Status tried = TryDnsAddress(&loop_, wanted.dns, settings_.dns.address);
-  tried.Update(TryNewListener("--bind", wanted.bind, settings_.bind));
-  tried.Update(TryNewListener("--http", wanted.http.address, settings_.http.address));
+  const PortsInUse ports = {PortOfSocket(member_.driver().sockets().udp),
+                            PortOfSocket(dns_ != nullptr ? dns_->sockets().udp : -1),
+                            (server_ != nullptr ? server_->http_address() : Address()).port()};
+  tried.Update(TryNewListeners(wanted, settings_, ports));
   if (wanted.address_rule && wanted.cluster == settings_.cluster) {
     tried.Update(member::ChooseAddress(host, *wanted.address_rule,
                                        member::SeedAddresses(wanted.seeds),

@@ -24,6 +24,7 @@
 #include "src/runtime/event_log.h"
 #include "src/runtime/log_writer.h"
 #include "src/runtime/loop/clock.h"
+#include "src/store/disk/data_folder.h"
 
 namespace muster::agent {
 namespace {
@@ -32,6 +33,8 @@ using runtime::LogWriter;
 
 // Above glog's highest severity, so that glog itself writes nothing to standard error.
 constexpr int kNoSeverity = google::NUM_SEVERITIES;
+
+constexpr int kLogFlags = O_WRONLY | O_APPEND | O_CLOEXEC;
 
 LogWriter* file_writer = nullptr;  // null: there is no log file
 LogFormat log_format = LogFormat::kText;
@@ -62,15 +65,18 @@ class Sink : public google::LogSink {
   LogWriter* const writer_;
 };
 
-absl::StatusOr<int> OpenLogFile(const std::string& path) {
-  // With O_CREAT, open() can wait for a frozen disk even if the file exists.
-  constexpr int kFlags = O_WRONLY | O_APPEND | O_CLOEXEC;
-  int fd = open(path.c_str(), kFlags);
-  if (fd < 0 && errno == ENOENT) fd = open(path.c_str(), kFlags | O_CREAT, 0640);
-  if (fd >= 0) return fd;
-  return FileError(errno, path)
+Error LogFileError(int number, const std::string& path) {
+  return FileError(number, path)
       .During("cannot write the log file " + path)
       .OrTry("choose another file with --log-file FILE");
+}
+
+absl::StatusOr<int> OpenLogFile(const std::string& path) {
+  // With O_CREAT, open() can wait for a frozen disk even if the file exists.
+  int fd = open(path.c_str(), kLogFlags);
+  if (fd < 0 && errno == ENOENT) fd = open(path.c_str(), kLogFlags | O_CREAT, 0640);
+  if (fd >= 0) return fd;
+  return LogFileError(errno, path);
 }
 
 // The lines before a crash say most about it.
@@ -109,6 +115,25 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
   GlogSink::Install();
   SetCheckPrinter([](std::string_view line) { LogWriter::StandardError().Write(line); });
   FlushAtCrashes();
+  return absl::OkStatus();
+}
+
+absl::Status CheckLogFile(const std::string& log_file) {
+  if (log_file.empty()) return absl::OkStatus();
+  const char* const path = log_file.c_str();
+  struct stat info = {};
+  int error = stat(path, &info) == 0 ? 0 : errno;
+  if (error == ENOENT) {
+    // The target of a dangling link would be created in another directory.
+    if (lstat(path, &info) == 0) return absl::OkStatus();
+    error = store::ErrorOfCreating(log_file);
+  } else if (error == 0 && (S_ISREG(info.st_mode) || S_ISDIR(info.st_mode))) {
+    // A pipe or a device is not opened, because its reader would notice that.
+    const int fd = open(path, kLogFlags);
+    error = fd < 0 ? errno : 0;
+    if (fd >= 0) close(fd);
+  }
+  if (error != 0) return LogFileError(error, log_file);
   return absl::OkStatus();
 }
 

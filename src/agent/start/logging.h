@@ -14,6 +14,10 @@ namespace muster::agent {
 // No thread ever waits for either of them: see runtime::LogWriter. Call it once per process.
 absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& log_file);
 
+// The error that StartLogging would return for `log_file`, as far as it is known without creating
+// the file. Waits for the disk.
+absl::Status CheckLogFile(const std::string& log_file);
+
 // Tells the user at the terminal, even if the log goes to a file or leaves out this level. `text`
 // is for people. JSON and the log file get `fields`, the text of a runtime::LogLine.
 void Announce(const std::string& text, const std::string& fields);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <grp.h>
 #include <netinet/in.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -20,6 +21,7 @@
 #include "src/base/status_macros.h"
 #include "src/base/system_error.h"
 #include "src/runtime/sockaddr.h"
+#include "src/store/disk/data_folder.h"
 #include "src/store/disk/durable_file.h"
 
 namespace muster::api {
@@ -45,10 +47,10 @@ sockaddr_un UnixAddress(const std::string& path) {
   return address;
 }
 
-// Removes an old socket file, but only if no process answers on it.
-absl::Status RemoveStale(const std::string& path) {
+// Whether an old socket file is there, on which no process answers. Any other file is an error.
+absl::StatusOr<bool> IsStale(const std::string& path) {
   struct stat info {};
-  if (lstat(path.c_str(), &info) != 0) return absl::OkStatus();
+  if (lstat(path.c_str(), &info) != 0) return false;
   if (!S_ISSOCK(info.st_mode)) {
     return Error(errors::kSocketInUse, absl::StrCat("cannot create the socket ", path),
                  "the path exists and is not a socket",
@@ -64,13 +66,22 @@ absl::Status RemoveStale(const std::string& path) {
                  "stop that agent, or choose another path with --socket PATH");
   }
   if (errno != ECONNREFUSED) return SocketFileError(errno, "cannot check the socket", path);
-  unlink(path.c_str());
-  return absl::OkStatus();
+  return true;
+}
+
+Error GroupError(int number, const std::string& path, const std::string& group) {
+  const Error cause =
+      FileError(number, path)
+          .During(absl::StrCat("cannot change the group of the socket ", path, " to ", group));
+  // EINVAL: the group has no id in this user namespace.
+  if (number != EPERM && number != EINVAL) return cause;
+  return cause.WithRemedy("set --socket-group to a group that the agent's user belongs to");
 }
 
 // Creates a socket and its file. Replaces the file of a dead agent.
 absl::StatusOr<int> BindUnix(const std::string& path) {
-  MUSTER_RETURN_IF_ERROR(RemoveStale(path));
+  MUSTER_ASSIGN_OR_RETURN(const bool is_stale, IsStale(path));
+  if (is_stale) unlink(path.c_str());
   store::Descriptor fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const sockaddr_un address = UnixAddress(path);
   // The umask keeps the file private until its group is set.
@@ -150,17 +161,35 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
   const bool is_done = (info.st_mode & 0777) == mode && (group.empty() || info.st_gid == gid);
   if (!is_done &&
       (chown(path.c_str(), static_cast<uid_t>(-1), gid) != 0 || chmod(path.c_str(), mode) != 0)) {
-    // EINVAL: the group has no id in this user namespace.
-    const bool is_foreign = errno == EPERM || errno == EINVAL;
-    const Error cause =
-        FileError(errno, path)
-            .During(absl::StrCat("cannot change the group of the socket ", path, " to ", group));
-    if (!is_foreign) return cause;
-    return cause.WithRemedy("set --socket-group to a group that the agent's user belongs to");
+    return GroupError(errno, path, group);
   }
   if (listen(fd.get(), kBacklog) != 0) return SocketFileError(errno, kCannotCreate, path);
   listener.fd_ = fd.Take();
   return listener;
+}
+
+absl::Status UnixListener::CheckPath(const std::string& path) {
+  MUSTER_RETURN_IF_ERROR(IsStale(path).status());
+  const int error = store::ErrorOfCreating(path);
+  if (error != 0) return SocketFileError(error, kCannotCreate, path);
+  return absl::OkStatus();
+}
+
+absl::Status UnixListener::CheckGroup(const std::string& path, const std::string& group) {
+  MUSTER_ASSIGN_OR_RETURN(const gid_t gid, FindGroup(group));
+  // The socket needs no permission for a group that it has, or inherits from its directory.
+  struct stat info {};
+  if (stat(path.c_str(), &info) == 0 && info.st_gid == gid) return absl::OkStatus();
+  const std::string directory = path.substr(0, path.rfind('/') + 1);
+  if (stat(directory.c_str(), &info) == 0 && (info.st_mode & S_ISGID) != 0 && info.st_gid == gid) {
+    return absl::OkStatus();
+  }
+  // The kernel applies the same rules to a file in memory.
+  const store::Descriptor file(memfd_create("muster-group", MFD_CLOEXEC));
+  if (file.get() < 0 || fchown(file.get(), static_cast<uid_t>(-1), gid) == 0) {
+    return absl::OkStatus();
+  }
+  return GroupError(errno, path, group);
 }
 
 int UnixListener::ReleaseFd() { return std::exchange(fd_, -1); }

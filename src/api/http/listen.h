@@ -22,6 +22,9 @@ class UnixListener {
   // used if it is still at `path`, and closed if not.
   static absl::StatusOr<UnixListener> Open(const std::string& path, const std::string& group,
                                            int taken_over = -1);
+  // The errors that Open() would return for a new path or group. They change no file.
+  static absl::Status CheckPath(const std::string& path);
+  static absl::Status CheckGroup(const std::string& path, const std::string& group);
   UnixListener(UnixListener&& other) noexcept;
   UnixListener& operator=(UnixListener&&) = delete;
   ~UnixListener();

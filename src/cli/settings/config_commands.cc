@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
@@ -185,6 +186,11 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const member::Ho
   if (const absl::Status& no_address = prepared.settings.no_address; !no_address.ok()) {
     prepared.warnings.push_back("an agent cannot start now: " + Error::Of(no_address).Summary());
   }
+  // Only a warning, because the file may be meant for another host or user.
+  if (const absl::Status log = agent::CheckLogFile(prepared.settings.log_file);
+      !log.ok() && !owner.has_failed()) {
+    prepared.warnings.push_back("an agent cannot start now: " + Error::Of(log).Summary());
+  }
   const auto is_closed = [](const absl::Status& problem) {
     return HasCause(problem, errors::kFileForbidden);
   };
@@ -273,7 +279,10 @@ it as the agent's user or as root. It rejects handler and health check programs 
 cannot run, whereas the agent only warns about them.
 
 An interface or network that is not up yet causes only a warning. So does an ignored file in the
-config directory, or a setting that has no effect.
+config directory, a setting that has no effect, or a log file that cannot be written.
+
+The command does not try ports, and it runs outside the agent's systemd sandbox, so it cannot tell
+whether the sandbox permits a path. 'muster restart' checks both before it replaces the agent.
 
 Given a JSON config file from Serf or Consul, the command lists Muster's equivalent for each key.
 )"};

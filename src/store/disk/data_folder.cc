@@ -154,7 +154,23 @@ std::string Holder(int fd) {
   return absl::StrCat("process ", pid);
 }
 
+absl::Status Lock(int fd, const std::string& path) {
+  if (flock(fd, LOCK_EX | LOCK_NB) == 0) return absl::OkStatus();
+  const int error = errno;
+  if (error != EWOULDBLOCK) return Failure("cannot lock the data directory", path, error);
+  return Error(errors::kDataFolderInUse, absl::StrCat("the data directory ", path, " is in use"),
+               Holder(fd) + " has locked it; two agents cannot share an identity",
+               "stop that agent, or give this one its own directory with --data-dir DIR");
+}
+
 }  // namespace
+
+int ErrorOfCreating(const std::string& path) {
+  const std::filesystem::path directory = std::filesystem::path(path).parent_path() / ".";
+  if (faccessat(AT_FDCWD, directory.c_str(), W_OK | X_OK, AT_EACCESS) == 0) return 0;
+  // Older container runtimes reject the system call itself with EPERM.
+  return errno == EPERM ? 0 : errno;
+}
 
 absl::Status CheckDataFolder(const std::string& path, const struct stat& info, uid_t user) {
   if (info.st_uid != user && info.st_uid != 0) {
@@ -190,19 +206,41 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
   }
   if (fd < 0) return Failure("cannot lock the data directory", path, errno);
   DataFolder folder(path, fd);
-  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-    const int error = errno;
-    if (error != EWOULDBLOCK) return Failure("cannot lock the data directory", path, error);
-    return Error(errors::kDataFolderInUse, absl::StrCat("the data directory ", path, " is in use"),
-                 Holder(fd) + " has locked it; two agents cannot share an identity",
-                 "stop that agent, or give this one its own directory with --data-dir DIR");
-  }
+  MUSTER_RETURN_IF_ERROR(Lock(fd, path));
   // The file has the id of this process, and a write could wait for a frozen disk.
   if (taken_over >= 0) return folder;
   // This fails on a disk that is full or read-only. The pid is only for error texts.
   const std::string pid = absl::StrCat(getpid(), "\n");
   static_cast<void>(ftruncate(fd, 0) == 0 && pwrite(fd, pid.data(), pid.size(), 0) > 0);
   return folder;
+}
+
+absl::Status DataFolder::Check(const std::string& path, int own_lock) {
+  const std::string lock_path = path + "/lock";
+  if (IsFile(own_lock, lock_path)) return absl::OkStatus();
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) {
+    int error = errno;
+    // Open() also creates the missing parents.
+    for (std::filesystem::path part = path; error == ENOENT && part.has_relative_path();
+         part = part.parent_path()) {
+      error = ErrorOfCreating(part.string());
+    }
+    if (error != 0) return Failure(kCannotCreate, path, error);
+    return absl::OkStatus();
+  }
+  if (!S_ISDIR(info.st_mode)) return Failure("cannot use the data directory", path, ENOTDIR);
+  if (IsOurs(path)) info.st_mode = kFolderMode;  // as Open() would set it
+  MUSTER_RETURN_IF_ERROR(CheckDataFolder(path, info, geteuid()));
+  MUSTER_RETURN_IF_ERROR(CheckFiles(path));
+  // An agent that has an identity also starts on a read-only disk.
+  const std::string identity = path + "/identity";
+  if (const int error = ErrorOfCreating(identity);
+      error != 0 && stat(identity.c_str(), &info) != 0) {
+    return Failure("cannot write to the data directory", path, error);
+  }
+  const Descriptor lock(open(lock_path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  return lock.get() < 0 ? absl::OkStatus() : Lock(lock.get(), path);
 }
 
 absl::Status DataFolder::AdmitGroup(uint32_t group_id) const {

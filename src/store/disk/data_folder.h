@@ -17,6 +17,9 @@ namespace muster::store {
 // a folder such as /tmp, the sticky bit prevents that.
 absl::Status CheckDataFolder(const std::string& path, const struct stat& info, uid_t user);
 
+// The errno with which creating `path` in its directory would fail. 0: no obstacle is known.
+int ErrorOfCreating(const std::string& path);
+
 // An agent's data folder, locked while this object lives. A missing folder is created with mode
 // 0700. An existing folder gets this mode too, unless other programs keep files in it. If another
 // user owns the folder or can write to it, it is refused.
@@ -29,6 +32,10 @@ class DataFolder {
   // Returns kAlreadyExists, with the pid in the text, if another process holds the folder.
   // `taken_over` is the lock's descriptor if the previous program of this process left it open.
   static absl::StatusOr<DataFolder> Open(const std::string& path, int taken_over = -1);
+
+  // The error of a start with this directory, as far as it is known without writing. `own_lock` is
+  // the lock that Open() would take over.
+  static absl::Status Check(const std::string& path, int own_lock);
 
   // For a member without a folder.
   static DataFolder None() { return {"", -1}; }
