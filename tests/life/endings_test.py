@@ -79,6 +79,18 @@ class EndingsTest(RackTest):
         self.start(HANG).stop()
         self.assert_killed(*KINDS)
 
+    def test_a_stop_that_signals_all_processes_kills_the_session(self) -> None:
+        """As under systemd, SIGTERM ends each command before the agent can kill it."""
+        host = self.start(HANG)
+        commands = [os.getsid(int(self.first_run(kind)[0])) for kind in KINDS]
+        host.agent.send_signal(signal.SIGSTOP)
+        for command in commands:
+            os.killpg(command, signal.SIGTERM)
+        until(lambda: [pid for pid in commands if runs(pid)], [])
+        host.agent.send_signal(signal.SIGCONT)
+        host.stop()
+        self.assert_killed(*KINDS)
+
     def test_a_restart_kills_the_session_and_leaves_no_zombie(self):
         host = self.start(HANG)
         host.says("restart", 0)
