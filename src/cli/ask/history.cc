@@ -53,23 +53,22 @@ std::string ZoneSentence(const Incident& incident, bool all) {
   return text;
 }
 
-// The incident's verb phrase, in the plural if it is about several members.
-std::string Predicate(const Incident& incident) {
-  constexpr std::pair<std::string_view, std::string_view> kPlurals[] = {
+// Turns "was away" into "were away".
+std::string Plural(const std::string& phrase) {
+  constexpr std::pair<std::string_view, std::string_view> kVerbs[] = {
       {"was ", "were "}, {"is ", "are "}, {"has ", "have "}};
-  for (const auto& [singular, plural] : kPlurals) {
-    if (incident.members.size() > 1 && incident.what.starts_with(singular)) {
-      return std::string(plural) + incident.what.substr(singular.size());
-    }
+  for (const auto& [singular, plural] : kVerbs) {
+    if (phrase.starts_with(singular)) return std::string(plural) + phrase.substr(singular.size());
   }
-  return incident.what;
+  return phrase;
 }
 
 // "web-1, web-2 failed together; not back: web-2. The host is down, or cut off from the network".
 std::string Sentence(const Incident& incident, bool all) {
   if (incident.is_lost_zone) return ZoneSentence(incident, all);
   std::string text = Names(incident.members, all);
-  if (!incident.what.empty()) text += (text.empty() ? "" : " ") + Predicate(incident);
+  const std::string phrase = incident.members.size() > 1 ? Plural(incident.what) : incident.what;
+  if (!phrase.empty()) text += (text.empty() ? "" : " ") + phrase;
   if (!incident.missing.empty()) text += "; not recovered: " + Names(incident.missing, all);
   if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + incident.why;
   return text;
