@@ -16,6 +16,12 @@ class DoctorTest(RackTest):
         host.drop("iif eth0")
         host.says("doctor", 3, "udp wrong", "open UDP and TCP port", "tcp symptom", " 1 problem")
 
+    def test_an_agent_that_suspects_its_only_peer_has_a_problem(self) -> None:
+        _, host = self.rack.start(2)
+        host.drop("iif eth0")
+        host.says("members", 0, "1 suspect")
+        self.assertRegex(host.muster("doctor"), "^3 .*no response from n1")
+
     def test_a_join_error_for_a_closed_port_does_not_blame_the_address(self) -> None:
         self.rack.start(1)
         host = self.rack.add()

@@ -140,15 +140,19 @@ void Inquiries::CollectEvidence(const HostId& subject,
       collect);
 }
 
-// The live members from a random place of the table.
+// The alive members from a random place of the table. If there are none, the suspected ones: an
+// agent that has just lost its network suspects all of its peers.
 std::vector<HostId> Inquiries::SomePeers() const {
   const std::vector<core::MemberView>& all = driver_->node().members().all();
   const size_t begin = static_cast<size_t>(driver_->now().micros()) % all.size();
   std::vector<HostId> peers;
-  for (size_t i = 0; i < all.size() && peers.size() < kPeersAsked; ++i) {
-    const core::MemberView& member = all[(begin + i) % all.size()];
-    if (member.state != wire::State::kAlive || member.id() == driver_->node().id()) continue;
-    peers.push_back(member.id());
+  for (const wire::State state : {wire::State::kAlive, wire::State::kSuspect}) {
+    for (size_t i = 0; i < all.size() && peers.size() < kPeersAsked; ++i) {
+      const core::MemberView& member = all[(begin + i) % all.size()];
+      if (member.state == state && member.id() != driver_->node().id())
+        peers.push_back(member.id());
+    }
+    if (!peers.empty()) break;
   }
   return peers;
 }
