@@ -178,6 +178,7 @@ void ServiceTable::Tell(const ServiceSet& before, const ServiceSet& after) {
       if (service.status != ServiceStatus::kDown) hooks_.changed({service, std::nullopt});
       continue;
     }
+    // Also for a new reason alone: the history and the JavaScript client have no other source.
     if (service != *old) {
       ++version_;
       hooks_.changed({service, old->status});
