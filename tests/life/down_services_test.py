@@ -110,6 +110,22 @@ class DownServicesTest(RackTest):
         host.start()
         until(lambda: reasons(host), {"db": "exit code 1"})
 
+    def test_the_first_check_after_a_start_is_no_incident(self) -> None:
+        gate = write(f"{self.rack.folder}/gate", "exit 0")
+        host = start_with_checks(self.rack, db=f"exec:sh {gate}")
+        other = self.rack.add()
+        other.start()
+        meet(self.rack.hosts)
+        other.says("services", 0, "1 up")
+        host.stop()
+        until(lambda: reasons(other), {"db": "the member left"})
+        write(gate, f"until test -e {gate}.open; do sleep 0.1; done; exit 1")
+        host.start()
+        other.says("history -o jsonl", 0, '"reason":"not checked yet"')
+        write(f"{gate}.open", "")
+        said = other.says("history", 0, "went down: exit code 1")
+        assert "not checked yet" not in said, said
+
     def test_a_service_of_the_api_says_why_it_is_down(self):
         host, = self.rack.start(1)
         assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]

@@ -328,6 +328,8 @@ void Finder::TakeService(EventAnswer event) {
   event.member->id.insert(0, program);
   event.member->name.insert(0, program);
   const std::string reason = event.reason.value_or("");
+  // Its agent has started again. The result of the first health check follows.
+  if (event.from == "down" && reason == "not checked yet") return;
   if (event.type == "service.up") {
     Return(event);
   } else if (event.type == "service.draining") {
