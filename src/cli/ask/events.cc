@@ -292,7 +292,10 @@ is killed and returns within 30 s. If the agent does not return in time, or if i
 cluster, the exit code is 5.
 
 With --exec, one command runs at a time. If it runs for more than 30 s, a warning names its event.
-If 'events' exits, the command is stopped too, along with every process that it started.
+If 'events' exits, the command and its child processes are stopped too, unless they have started a
+new session. If 'events' crashes or receives SIGKILL, only the command's process group is killed. A
+child in another group, such as one under 'timeout' without --foreground, then keeps running, even
+while the event is redelivered.
 )";
 
 const CommandText kEventsText = {"events", "", "print member and user events as they happen",
