@@ -136,6 +136,19 @@ class Life:
 
 class LifeTest(RackTest):
     @with_tolerance()
+    def test_a_member_that_failed_before_an_outage_is_counted_as_missing(self) -> None:
+        *others, lost = self.rack.start(3)
+        lost.kill()
+        for host in others:
+            until(lambda: host.members("failed"), places([lost]))
+        save(others)
+        for host in others:
+            host.kill()
+        for host in others:
+            host.start()
+        others[0].says("members", 0, "2 alive; 1 not back yet")
+
+    @with_tolerance()
     def test_the_life_of_two_hosts(self):
         Life(self.rack, 2).live()
 

@@ -132,7 +132,7 @@ MembersAnswer MembersShape(const Backend& backend) {
   MembersAnswer answer{backend.cluster(), backend.self().ToHex(), backend.version(), {}, {}, {}};
   if (std::string warning = backend.warning(standing::List::kMembers); !warning.empty())
     answer.warning = std::move(warning);
-  if (const size_t count = backend.awaited().not_back; count > 0)
+  if (const size_t count = backend.awaited().members.size(); count > 0)
     answer.not_back = static_cast<int64_t>(count);
   return answer;
 }

@@ -150,7 +150,9 @@ TEST_F(SharedAnswers, WhatChangesWithoutAVersionShowsAtOnce) {
   EXPECT_NE(Get("/v1/services")->body()["services"][0]["since"], web["since"]);
   backend.members[1].health = 2;
   EXPECT_EQ(Get("/v1/members")->body()["members"][1]["health"], 2);
-  backend.not_back.not_back = 4;
+  wire::Update awaited;
+  awaited.attributes = backend.view(1).attributes();
+  backend.not_back.members.assign(4, &awaited);
   EXPECT_EQ(Get("/v1/members")->body()["not_back"], 4);
 }
 
