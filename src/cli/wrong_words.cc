@@ -240,7 +240,7 @@ constexpr WrongFlag kWrongFlags[] = {
      "tags set|tags rm",
      {"'muster tags set' and 'muster tags rm' are separate commands"}},
     {"id", "HELP", "deregister", {"Muster identifies a service by NAME:PORT", kFromConsul}},
-    {"node|service|tag",
+    {"member|node|service|tag",
      "HELP",
      "send",
      {"an event goes to all members; 'muster query' can select members", kFromConsul}},

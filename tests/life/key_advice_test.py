@@ -29,6 +29,17 @@ class KeyAdviceTest(RackTest):
         host.start()
         return host
 
+    def test_an_agent_with_an_unused_key_is_not_told_to_generate_one(self) -> None:
+        host = self.rack.add("--encryption=off")
+        host.flags.append(f"--key-file={write(host.data + '.keys', self.new_key(), 0o600)}")
+        host.start()
+        said = host.says("keys list", 1, "has an encryption key", "--encryption=accept")
+        self.assertNotIn("keygen", said)
+        host.stop()
+        host.flags[host.flags.index("--encryption=off")] = "--encryption=accept"
+        host.start()
+        host.says("keys list", 0)
+
     def test_the_advice_of_keys_add_encrypts_a_running_cluster_without_a_lockout(self):
         hosts, key = self.rack.start(3), self.new_key()
         save(hosts)

@@ -191,12 +191,18 @@ void KeyService::OnQuestion(const core::AskReport& report) {
 // ---- What speaks against an order ----
 
 KeyService::Result KeyService::Check(const Order& order) const {
-  if (own_.ring().empty() || own_.encryption() == seal::Encryption::kOff) {
+  if (own_.ring().empty()) {
     return Refusal(Error(errors::kEncryptionOff,
                          "this agent uses no encryption key, so its traffic is not encrypted",
                          "copy the same key file to all hosts ('muster keygen' generates one), and "
                          "restart each agent with --key-file FILE --encryption=accept. When all "
                          "agents have the key, restart each with --key-file FILE --encryption=on"));
+  }
+  if (own_.encryption() == seal::Encryption::kOff) {
+    return Refusal(Error(errors::kEncryptionOff,
+                         "this agent has an encryption key, but runs with encryption off",
+                         "make sure that all hosts have the same key file, and restart each agent "
+                         "with --encryption=accept. Then restart each with --encryption=on"));
   }
   if (order.action == Action::kList) return {};
   if (own_.encryption() != seal::Encryption::kOn) {

@@ -108,6 +108,7 @@ constexpr ForeignLine kConsulLines[] = {
     {"debug -duration=1m", "doctor --help"},
     {"event -name=deploy 1", "send deploy 1"},
     {"event -name=deploy -node=a", "send --help", "goes to all members", "from-consul.md"},
+    {"send deploy --member a", "send --help", "goes to all members", "from-consul.md"},
     {"keyring -list -local-only -relay-factor=1", "keys list"},
     {"maint", "services --status draining"},
     {"maint -enable -reason=disk", "maintenance --all --reason disk"},
