@@ -74,6 +74,7 @@ class RestartChecksTest(RackTest):
         for changes in ({"http": "127.0.0.1:7980", "log-file": f"{self.own}/log"},
                         {"http": "0.0.0.0:7980", "bind": f"{self.host.ip}:7946"},
                         {"http": "127.0.0.1:7946", "bind": "0.0.0.0:7947"},
+                        {"bind": "0.0.0.0:7947"},  # releases the default port
                         {"socket-group": "65534", "log-file": "/dev/null"},
                         {"data-dir": f"{self.own}/link"},
                         {"data-dir": f"{self.own}/new/data"}):
