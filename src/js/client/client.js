@@ -59,7 +59,12 @@ export class Client {
     return this.#call('GET', '/v1/status', { signal });
   }
 
-  member(name, { signal } = {}) {
+  async member(name, { signal } = {}) {
+    // With an empty name, the path would be that of the list.
+    if (name === '') {
+      throw new MusterError('bad_request', 'the member name is empty',
+        { hint: 'pass a name, or call members() for the list' });
+    }
     return this.#call('GET', `/v1/members/${encodeURIComponent(name)}`, { signal });
   }
 
@@ -344,7 +349,7 @@ export class Client {
       lines[0] = rest + lines[0];
       rest = lines.pop();
       if (lines.length === 0) continue;
-      const values = lines.map((line) => JSON.parse(line));
+      const values = lines.map((line) => this.#parse(line, progress));
       const warning = values.find((value) => value.warning)?.warning;
       if (!isQuiet && (isFirst || warning)) this.#warn(kindOf(path), progress.warning, warning);
       isFirst = false;
@@ -357,9 +362,20 @@ export class Client {
     const options = { headers, body, patience, signal, progress };
     let text = '';
     for await (const piece of this.#read(method, path, options)) text += piece;
-    const answer = JSON.parse(text);
+    const answer = this.#parse(text, progress);
     this.#warn(kindOf(path), progress.warning, answer?.warning);
     return withWarning(answer, progress);
+  }
+
+  // A proxy can send a page of its own with any status. The agent may have received the request.
+  #parse(text, { status }) {
+    try {
+      return JSON.parse(text);
+    } catch (error) {
+      throw new MusterError('lost',
+        `the response from ${this.agent} has status ${status}, but is not JSON`,
+        { hint: 'check the address of the agent, and any proxy in front of it', cause: error });
+    }
   }
 
   // The text of an answer, in pieces. An agent that is silent for `patience` ms counts as lost.
@@ -575,7 +591,8 @@ class Sender {
         return;
       }
     }
-    if (!status || PASSING.has(failure?.code)) {
+    const isNotJson = failure?.cause instanceof SyntaxError;
+    if (!status || (PASSING.has(failure?.code) && !isNotJson)) {
       this.#onFailure(calls, failure);
     } else if (status === 400) {
       // One of the events is malformed. The answer to its own request says why.
@@ -705,13 +722,19 @@ function headerText(value) {
 }
 
 function refused({ status, retryAfter }, text, warning) {
-  const { code, message, ...details } = parsed(text)?.error ?? {
-    code: status >= 500 ? 'unavailable' : 'bad_request',
-    message: `the response has status ${status}`,
-  };
-  if (retryAfter) details.retryAfter = retryAfter * 1000;
+  // A proxy can send any body, and a date in Retry-After.
+  const error = parsed(text)?.error;
+  const { code = 'bad_request', message = `the response has status ${status}`, ...details } =
+    typeof error?.code === 'string' ? error : {};
+  if (retryAfter && Number.isFinite(Number(retryAfter))) details.retryAfter = retryAfter * 1000;
   if (warning) details.warning = warning;
-  return new MusterError(code, message, details);
+  return new MusterError(temporaryCode(status) ?? code, message, details);
+}
+
+// These statuses mean the same whether they come from the agent or from a proxy.
+function temporaryCode(status) {
+  if (status === 429) return 'busy';
+  return status === 408 || status >= 500 ? 'unavailable' : undefined;
 }
 
 function query({ nearMin, ...values }) {

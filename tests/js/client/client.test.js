@@ -198,3 +198,26 @@ test('a signal ends a subscription and a wait for the agent', async () => {
   const later = new AbortController();
   await assert.rejects(lonely.subscribe({ signal: later.signal }), { name: 'AbortError' });
 });
+
+test('watches and subscriptions survive the temporary errors of a proxy', async () => {
+  const page = Buffer.from('<html>try later</html>\n');
+  const date = { 'retry-after': 'Thu, 01 Jan 2026 00:00:00 GMT' };
+  const cases = [
+    ['busy', 429, date, page], ['busy', 429, {}, { error: 'Too Many Requests' }],
+    ['unavailable', 408, {}, page], ['lost', 200, {}, page],
+  ];
+  for (const [code, ...refusal] of cases) {
+    agent.refusals.push(refusal, refusal, undefined, undefined, refusal);
+    await assert.rejects(muster.status(),
+      (error) => error.code === code && !('retryAfter' in error));
+    const events = await muster.subscribe();
+    const lists = muster.watchServices();
+    assert.deepEqual(await next(lists), []);
+    assert.deepEqual(retries.splice(0), [code, code]);
+    await Promise.all([events.return(), lists.return()]);
+  }
+});
+
+test('an empty member name is an error', async () => {
+  await assert.rejects(muster.member(''), { code: 'bad_request' });
+});

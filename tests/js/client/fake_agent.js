@@ -62,7 +62,9 @@ export class FakeAgent {
     }
     const refusal = this.refusals.shift();
     if (refusal) {
-      response.writeHead(refusal[0], refusal[1]).end(JSON.stringify(refusal[2]));
+      const [status, headers, answer] = refusal;
+      response.writeHead(status, headers)
+        .end(Buffer.isBuffer(answer) ? answer : JSON.stringify(answer));
     } else if (pathname === '/v1/events') {
       this.#stream(request.headers['last-event-id'], searchParams, response);
     } else if (pathname.startsWith('/v1/user-events')) {
