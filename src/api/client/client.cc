@@ -153,6 +153,8 @@ void Transfer::Prepare(const ClientTarget& target) {
     curl_easy_setopt(easy_, CURLOPT_UNIX_SOCKET_PATH, target.socket_path.c_str());
   }
   curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
+  // A key or name can be "." or "..", which libcurl would otherwise remove from the path.
+  curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, detail_);
   curl_easy_setopt(easy_, CURLOPT_SOCKOPTFUNCTION, CloseInOtherPrograms);
