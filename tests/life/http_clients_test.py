@@ -27,3 +27,27 @@ class HttpClientsTest(RackTest):
         for key in ".", "..":
             host.says(f"owner {key}", 0, "n1")
             host.says(f"owners {key}", 0, "n1")
+
+    def test_the_tcp_limit_is_reported_and_canceled_polls_free_their_slots(self) -> None:
+        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+        host, = self.rack.start(1, "--http=127.0.0.1:7980")
+        host.says("wait --for alive=n1", 0)
+        poll = f"/v1/members?wait=5m&index={host.get('/v1/members')['version']}"
+
+        def request(path: str) -> socket.socket:
+            with host.entered():
+                client = socket.create_connection(("127.0.0.1", 7980), DEADLINE)
+            self.addCleanup(client.close)
+            client.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+            return client
+
+        polls = [request(poll) for _ in range(TCP_LIMIT)]
+        host.says("doctor", 1, "a limit has been reached: 1000 of 1000 long-lived connections")
+        for _ in range(2):
+            assert request(poll).recv(12) == b"HTTP/1.1 429"
+        until(lambda: host.log().count("event=http.limit"), 1)
+        for client in polls[:20]:
+            client.close()
+            host.get("/v1/status")  # the agent has now seen the end of the connection
+            assert request("/v1/events").recv(12) == b"HTTP/1.1 200"

@@ -70,7 +70,7 @@ void Connections::BeginAnswer(Connection* connection, const Request& request, Ti
     return Move(connection, Stage::kLong, now);
   }
   if (is_long) {
-    connection->refusal = places_->Refusal(peer.caller);
+    connection->refusal = places_->Refuse(peer.caller, now);
     return Move(connection, Stage::kWaiting, now);
   }
   if (has_long_place) MakeRoom(peer, now);
@@ -94,6 +94,15 @@ void Connections::EndAnswer(Connection* connection, bool is_error, TimePoint now
   if (stage == Stage::kLong) MakeRoom(connection->peer, now);
   Move(connection, Stage::kWaiting, now);
   if (stage == Stage::kShort) AdvanceQueue(now);
+}
+
+void Connections::NoteHangup(Connection* connection, std::function<void()> abandon) {
+  if (connection->stage != Stage::kLong) return;
+  places_->AddDroppable(connection, [this, connection, abandon = std::move(abandon)] {
+    if (connection->is_sending) return;
+    Drop(connection, connection->since);
+    abandon();
+  });
 }
 
 void Connections::DropLate(TimePoint now) {
@@ -129,6 +138,7 @@ TimePoint Connections::DeadlineOf(Stage stage) const {
 
 void Connections::Move(Connection* connection, Stage stage, TimePoint now) {
   const auto is_long = [](Stage each) { return each == Stage::kLong || each == Stage::kResting; };
+  if (connection->stage == Stage::kLong) places_->RemoveDroppable(connection);
   if (is_long(connection->stage) && !is_long(stage)) places_->Release();
   Count(*connection, false);
   In(stage).splice(In(stage).end(), In(connection->stage), connection->position);

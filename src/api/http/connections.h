@@ -68,6 +68,9 @@ class Connections {
   void BeginAnswer(Connection* connection, const Request& request, TimePoint now);
   // The answer is sent, or the client is gone. After an error, a long connection loses its place.
   void EndAnswer(Connection* connection, bool is_error, TimePoint now);
+  // The client of a long request has closed its side. Over TCP, it may be gone or still reading, so
+  // it is dropped only if another request needs its slot. Then `abandon` runs.
+  void NoteHangup(Connection* connection, std::function<void()> abandon);
 
   // Drops the connections that have not sent a whole request in time, and ends waits in the queue.
   void DropLate(TimePoint now);

@@ -281,7 +281,8 @@ void HttpExchange::WatchForHangup() {
     auto* const self = static_cast<HttpExchange*>(handle->data);
     // A client that has closed only its own side can still read an answer.
     pollfd connection = {self->fd_, 0, 0};
-    if (poll(&connection, 1, 0) > 0) self->Abandon();
+    if (poll(&connection, 1, 0) > 0) return self->Abandon();
+    if (self->on_hangup_) self->on_hangup_();
   });
 }
 

@@ -67,6 +67,8 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   // Closes the connection without a further byte. libmicrohttpd cannot stop while a connection is
   // suspended.
   void Abandon();
+  // `hangup` runs if a long request is waiting, and its client closes at least its own side.
+  void OnHangup(std::function<void()> hangup) { on_hangup_ = std::move(hangup); }
 
   // ---- Exchange ----
   const Request& request() const override { return request_; }
@@ -112,6 +114,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   // Tells when the client of a long request has gone. libmicrohttpd itself notices it only when it
   // sends something.
   runtime::Handle<uv_poll_t> hangup_;
+  std::function<void()> on_hangup_;
   std::vector<std::function<void()>> on_done_;
 };
 

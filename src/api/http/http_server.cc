@@ -224,6 +224,12 @@ MHD_Result HttpServer::HandleAccess(MHD_Connection* connection, const char* meth
     return MHD_YES;
   }
   if (client->refusal) exchange.Refuse(*client->refusal);
+  // Only reads, because they are safe to repeat.
+  if (client->stage == Stage::kLong && exchange.request().method == "GET") {
+    exchange.OnHangup([this, client, &exchange] {
+      connections_.NoteHangup(client, [&exchange] { exchange.Abandon(); });
+    });
+  }
   const MHD_Result result = exchange.Finish(handler_, client->stage == Stage::kLong);
   client->is_sending = exchange.has_answer();
   return result;

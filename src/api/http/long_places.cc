@@ -6,8 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/http/request_target.h"
 #include "src/api/schema/error_codes.h"
+#include "src/runtime/event_log.h"
 
 namespace muster::api {
+namespace {
+
+constexpr Duration kLogEvery = Duration::Seconds(60);
+
+}  // namespace
 
 bool IsLong(const Request& request) {
   const absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
@@ -21,18 +27,21 @@ bool IsLong(const Request& request) {
   return subject == "events" || target->Find("wait") != nullptr;
 }
 
-size_t LongPlaces::MaxFor(Caller caller) const {
+size_t LongMaxFor(const Limits& limits, Caller caller) {
   const size_t twelfths = caller == Caller::kOwner ? 0 : caller == Caller::kOtherUser ? 1 : 2;
-  return limits_->long_max - twelfths * (limits_->long_max / 12);
+  return limits.long_max - twelfths * (limits.long_max / 12);
 }
 
 bool LongPlaces::Take(Caller caller) {
+  while (taken_ >= MaxFor(caller) && !droppable_.empty()) {
+    droppable_.extract(droppable_.begin()).mapped()();
+  }
   if (taken_ >= MaxFor(caller)) return false;
   ++taken_;
   return true;
 }
 
-Reply LongPlaces::Refusal(Caller caller) const {
+Reply LongPlaces::Refuse(Caller caller, TimePoint now) {
   std::string message = absl::StrCat(taken_,
                                      " long-lived requests (event streams, blocking reads and held "
                                      "services) are already open; the limit is ",
@@ -47,6 +56,10 @@ Reply LongPlaces::Refusal(Caller caller) const {
                     limits_->scarce_descriptors, " files");
     absl::StrAppend(&hint, "; or start the agent with LimitNOFILE=", kDescriptorsWanted,
                     " or 'ulimit -n ", kDescriptorsWanted, "'");
+  }
+  if (now >= next_log_) {
+    next_log_ = now + kLogEvery;
+    runtime::LogWarning(runtime::DetailLine("http.limit", "rejecting requests: " + message));
   }
   Reply reply = MakeError({errors::kTooManyRequests, message, hint});
   reply.retry_after = "1";

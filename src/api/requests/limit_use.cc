@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/api/http/long_places.h"
 
 namespace muster::api {
 
@@ -36,6 +37,10 @@ std::vector<LimitUse> LimitUses(const Context& context) {
        status.tombstones, status.tombstones_max, ""},
       {"long_connections", "long-lived connections", context.long_requests(),
        context.limits.long_max, "stop clients that read events or wait for changes"},
+      {"long_connections_tcp",
+       "long-lived connections (the limit for TCP and the read-only socket)",
+       context.long_requests(), LongMaxFor(context.limits, Caller::kRemote),
+       "close unused event streams and blocking queries, or spread the clients over more agents"},
   };
 }
 
