@@ -51,3 +51,12 @@ class HttpClientsTest(RackTest):
             client.close()
             host.get("/v1/status")  # the agent has now seen the end of the connection
             assert request("/v1/events").recv(12) == b"HTTP/1.1 200"
+
+    def test_an_id_that_the_agent_never_issued_is_rejected(self) -> None:
+        host, = self.rack.start(1)
+        issued = json.loads(stream(host).readline())["id"]
+        host.says("send a b", 0)
+        for _ in range(2):
+            statuses = [stream(host, each).status for each in (issued, "1-26", "1-99999")]
+            assert statuses == [200, 404, 404], statuses
+            host.says("restart", 0)

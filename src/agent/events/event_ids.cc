@@ -17,11 +17,17 @@ uint64_t FirstEventNumber(const HostId& host) {
   return kEventsOfRunMax + HashCombine(host.hi, host.lo) % 99'000 * 1'000'000;
 }
 
+void EventIdRange::NoteStored(const Sequence& id) {
+  if (id.number >= kEventsOfRunMax) high_epochs.insert(id.epoch);
+}
+
 bool EventIdRange::Contains(const Sequence& id, const Sequence& newest) const {
   if (id > newest) return false;
-  // Versions before 0.12.0 count from 0. In a later run, such an id comes before all events.
-  if (id.number < kEventsOfRunMax) return true;
+  // Before 0.12.0, every agent had ids such as 1-1, so programs use them to name the beginning.
+  if (id.number <= 1) return true;
   if (id.epoch == newest.epoch) return id.number >= first_number;
+  // Those versions count from 0. A run without stored events may have been one of them.
+  if (id.number < kEventsOfRunMax) return !high_epochs.contains(id.epoch);
   // The stored events can also be from before the host got a new identity.
   const auto [low, high] = std::minmax(id.number, last_stored.number);
   if (id.epoch <= last_stored.epoch && high - low < kEventsOfRunMax) return true;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
@@ -15,6 +16,11 @@ uint64_t FirstEventNumber(const HostId& host);
 struct EventIdRange {
   uint64_t first_number = 0;
   Sequence last_stored;  // by earlier runs
+  // The epochs of earlier runs that are known not to have counted from 0.
+  std::set<uint64_t> high_epochs = {};
+
+  // Learns from an event that an earlier run has stored.
+  void NoteStored(const Sequence& id);
 
   // False if this agent cannot have given out `id`. `newest` is its newest id.
   bool Contains(const Sequence& id, const Sequence& newest) const;

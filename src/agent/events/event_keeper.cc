@@ -101,6 +101,7 @@ void EventKeeper::Load(uint64_t epoch) {
     start_.senders.push_back({sender.sender, sender.last, sender.sent_at});
   }
   for (const JournalEntry& entry : past.entries) {
+    ids_.NoteStored(entry.place);
     if (entry.event) start_.history.push_back(entry.event);
   }
   start_.retained = std::move(past.retained);

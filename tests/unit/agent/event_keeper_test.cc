@@ -473,14 +473,20 @@ TEST(EventIds, OfAnotherDataFolderAreNotOwnOnes) {
   const uint64_t other = FirstEventNumber(kPeer);
   const EventIdRange range{own, {}};
   const Sequence newest{3, own + 50};
-  for (const Sequence id : {newest, {3, own}, {2, own + 900}, {2, 17}, {3, 17}, Sequence()}) {
+  for (const Sequence id : {newest, {3, own}, {2, own + 900}, {2, 17}, {3, 1}, Sequence()}) {
     EXPECT_TRUE(range.Contains(id, newest)) << id.ToString();
   }
-  for (const Sequence id : {newest.Next(), {4, own}, {4, 17}, {3, other + 17}, {1, other + 17}}) {
+  for (const Sequence id :
+       {newest.Next(), {4, own}, {4, 17}, {3, 17}, {3, other + 17}, {1, other + 17}}) {
     EXPECT_FALSE(range.Contains(id, newest)) << id.ToString();
   }
   EXPECT_TRUE((EventIdRange{own, {2, other + 20}}.Contains({1, other + 17}, newest)))
       << "the identity was deleted, but not the events";
+  EventIdRange upgraded{own, {}};
+  upgraded.NoteStored({1, 5});
+  upgraded.NoteStored({2, own + 5});
+  EXPECT_TRUE(upgraded.Contains({1, 17}, newest));
+  EXPECT_FALSE(upgraded.Contains({2, 17}, newest));
   const Sequence end_of_long_run{2, own + 5'000'000'000};
   EXPECT_TRUE((EventIdRange{own, end_of_long_run}.Contains(end_of_long_run.Next(), newest)));
 }
