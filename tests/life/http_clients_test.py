@@ -60,3 +60,7 @@ class HttpClientsTest(RackTest):
             statuses = [stream(host, each).status for each in (issued, "1-26", "1-99999")]
             assert statuses == [200, 404, 404], statuses
             host.says("restart", 0)
+
+    def test_a_stream_tells_proxies_not_to_buffer_it(self) -> None:
+        host, = self.rack.start(1)
+        assert stream(host).getheader("X-Accel-Buffering") == "no"

@@ -375,6 +375,8 @@ MHD_Result HttpExchange::Send() {
   AddHeader(response, "Muster-Warning", warning_);
   AddHeader(response, "Content-Type", reply_->status == 304 ? "" : reply_->content_type);
   AddHeader(response, "Cache-Control", "no-cache");
+  // Otherwise nginx holds a stream back until its buffer is full.
+  if (source_ != nullptr) AddHeader(response, "X-Accel-Buffering", "no");
   AddHeader(response, "X-Content-Type-Options", "nosniff");
   AddHeader(response, "ETag", reply_->etag);
   AddHeader(response, "Allow", reply_->allow);
