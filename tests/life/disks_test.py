@@ -81,6 +81,19 @@ class DisksTest(RackTest):
         sender.ask("PUT", "/v1/services/kept-service:80", {})
         reaches(sender, "services.json", "kept-service")
 
+    def test_a_disk_without_free_inodes_is_reported_as_full(self) -> None:
+        host = self.rack.add()
+        sh(f"mkdir {host.data}; mount -t tmpfs -o nr_inodes=60,mode=700 none {host.data}")
+        self.addCleanup(sh, f"umount -l {host.data}")
+        host.start()
+        # Until the first event, the database is closed and has no log.
+        until(lambda: [each.name for each in Path(host.data).glob("events.db*")], ["events.db"])
+        sh(f"for n in $(seq 60); do touch {host.data}/filler$n 2>/dev/null || true; done")
+        self.assertRegex(host.muster("send config 1 --key k --retain"),
+                         "^0 .*events.db: No space left .*df -i")
+        sh(f"rm {host.data}/filler*")
+        until(lambda: host.get("/v1/status")["data_folder"]["error"], None)
+
     def test_a_start_on_a_full_disk_skips_no_event_of_a_cursor(self) -> None:
         sender, host = self.rack.add(), self.add_with_disk()
         sender.start()

@@ -1,11 +1,14 @@
 #include "src/store/sqlite/sqlite_connection.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -73,6 +76,18 @@ Error SqliteCause(int primary, const std::string& words) {
     default:
       return {errors::kSqliteError, words};
   }
+}
+
+// If SQLite cannot create a -wal, -shm or -journal file, it tries to open that file read-only, and
+// reports the ENOENT of this second attempt. Creating an unnamed file next to the database gives
+// the real errno. Returns 0 if the cause is unknown.
+int CauseOfMissingFile(const std::string& path) {
+  std::error_code missing;
+  const std::filesystem::path database = std::filesystem::canonical(path, missing);
+  if (missing) return missing.value();
+  const std::string directory = database.parent_path();
+  const Descriptor file(open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  return file.get() >= 0 || errno == EOPNOTSUPP ? 0 : errno;
 }
 
 // `which`: SQLITE_FCNTL_FILE_POINTER or SQLITE_FCNTL_JOURNAL_POINTER. Null: it is not open.
@@ -212,7 +227,8 @@ void SqliteConnection::ReleaseMemory() { sqlite3_db_release_memory(get()); }
 
 absl::Status SqliteConnection::ErrorOf(int result) const {
   const int primary = result & 0xff;
-  const int error = primary == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(get());
+  int error = primary == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(get());
+  if (primary == SQLITE_CANTOPEN && error == ENOENT) error = CauseOfMissingFile(path_);
   const bool is_of_system =
       primary == SQLITE_FULL || primary == SQLITE_CANTOPEN || primary == SQLITE_IOERR;
   if (is_of_system && error != 0) return FileError("use", path_, error);
