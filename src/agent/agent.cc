@@ -36,8 +36,6 @@ void PrepareProcess() {
   mallopt(M_ARENA_MAX, 1);
   // Large blocks go back to the system one by one. Many at once would hold the loop.
   mallopt(M_MMAP_THRESHOLD, 64 * 1024);
-  // libuv's pool: it only asks for the free space of the disk. All else has threads of its own.
-  setenv("UV_THREADPOOL_SIZE", "1", 0);
   // If a client disconnects, only the write fails.
   std::signal(SIGPIPE, SIG_IGN);
   runtime::RaiseDescriptorLimit(api::Server::kDescriptors);

@@ -223,6 +223,7 @@ void Member::Close(std::function<void()> before_flush, std::function<void(bool c
     milestone_timer_.Close();
     if (address_ != nullptr) address_->Close();
     if (user_events_ != nullptr) user_events_->Close();
+    if (inquiries_ != nullptr) inquiries_->Close();
     if (questions_ != nullptr) questions_->Close();
     if (queries_ != nullptr) queries_->Close();
     before_flush();

@@ -1,6 +1,8 @@
-"""How `muster doctor` reports and counts network problems."""
+"""How `muster doctor` reports and counts problems."""
 
+from programs_test import AS_NOBODY
 from rack import RackTest
+from rack import sh
 
 GOSSIP_PORT = ("udp dport 7946", "tcp dport 7946")
 
@@ -34,3 +36,14 @@ class DoctorTest(RackTest):
         [host] = self.rack.start(1)
         host.says("doctor", 0, "encryption warning encryption is off", "no problem found")
         host.says("doctor -o json", 0, '"name":"encryption","result":"ok"')
+
+    def test_an_agent_at_its_thread_limit_reports_it_and_keeps_running(self) -> None:
+        host = self.rack.add()
+        sh(f"install -d -m700 -o65534 {host.data}")
+        host.before = AS_NOBODY  # the limit does not apply to root
+        host.start()
+        set_limit = f"{' '.join(AS_NOBODY)} prlimit --pid={host.agent.pid} --nproc="
+        sh(f"{set_limit}1:")
+        host.says("doctor", 3, "disk wrong", "cannot start a thread", "TasksMax=")
+        sh(f"{set_limit}$(prlimit --nproc --noheadings --raw --output=SOFT):")
+        host.says("doctor", 0, "MiB of disk space are free")

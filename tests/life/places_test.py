@@ -52,7 +52,7 @@ class PlacesTest(RackTest):
         library, mark = f"{self.rack.folder}/disk.so", f"{self.rack.folder}/hang"
         subprocess.run(["gcc", "-shared", "-fPIC", "-xc", "-o", library, "-"], input=HANGING_DISK,
                        text=True, check=True)
-        host.start(f"LD_PRELOAD={library}", f"HANG={mark}", "UV_THREADPOOL_SIZE=1")
+        host.start(f"LD_PRELOAD={library}", f"HANG={mark}")
         sh(f"touch {mark}; echo {seed.ip} seed.test >> {TOP}/hosts")
         host.offer_web()
         until(lambda: os.path.exists(f"{host.data}/services.json.new"))

@@ -192,6 +192,7 @@ WORDS = [
     ("monotonic-clock", 0, {"src/runtime/loop/clock.cc": "uv_hrtime();\n"}),
     ("using-namespace", 2, {"src/cli/a.cc": "using namespace std;\n",
                             "tests/unit/a_test.cc": "using namespace testing;\n"}),
+    ("thread-pool", 1, {"src/runtime/a.cc": "uv_fs_statfs(loop, &fs, path, done);\n"}),
     ("endl", 1, {"bench/a.cc": "out << std::endl;\n"}),
     ("throw", 1, {"src/agent/a.cc": "throw 1;\n"}),
     ("assert", 1, {"src/core/a.cc": "assert(x);\n"}),

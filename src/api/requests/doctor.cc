@@ -373,6 +373,8 @@ CheckAnswer CheckDisk(const Patient& subject) {
                               "; the agent keeps running, but loses new state when it restarts"),
                  folder.error.remedy);
   }
+  if (const Error& error = subject.checkup.disk_error; !error.ok())
+    return Wrong("cannot read the free disk space: " + error.Summary(), error.remedy);
   if (!subject.checkup.is_disk_known)
     return Skipped("the operating system does not report the free disk space");
   const uint64_t free = subject.checkup.disk_free;

@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
@@ -54,6 +55,7 @@ class Inquiries {
     uint64_t descriptors_max = 0;
     uint64_t disk_free = 0;  // bytes, on the disk of the data folder
     bool is_disk_known = false;
+    Error disk_error;             // the disk hangs, or there is no thread to read it
     uint64_t neighbours = 0;      // members on the link of the advertised address
     uint64_t neighbours_max = 0;  // that the kernel keeps; 0: unknown
   };

@@ -1,7 +1,7 @@
 #include "src/member/queries/inquiries.h"
 
 #include <sys/resource.h>
-#include <uv.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -92,6 +92,13 @@ struct Inquiries::Examination {
                          [&id](const Peer& peer) { return peer.id == id; });
   }
 };
+
+// A checkup waits as long for the disk as for the other members.
+Inquiries::Inquiries(Questions* questions, runtime::Driver* driver, std::string data_dir)
+    : questions_(questions),
+      driver_(driver),
+      data_dir_(std::move(data_dir)),
+      disk_(driver->loop(), static_cast<uint64_t>(kReachPatience.millis())) {}
 
 // ---- Questions of this agent ----
 
@@ -209,23 +216,17 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
 }
 
 // On another thread, because a disk can hang.
-void Inquiries::ReadDisk(const std::shared_ptr<Examination>& examination) const {
-  struct Request {
-    uv_fs_t fs;
-    std::shared_ptr<Examination> examination;
+void Inquiries::ReadDisk(const std::shared_ptr<Examination>& examination) {
+  const auto read = [path = data_dir_]() -> std::optional<uint64_t> {
+    struct statvfs disk {};
+    if (statvfs(path.c_str(), &disk) != 0) return std::nullopt;
+    return uint64_t{disk.f_bavail} * disk.f_frsize;
   };
-  auto* const request = new Request{{}, examination};
-  request->fs.data = request;
-  const int error = uv_fs_statfs(driver_->loop(), &request->fs, data_dir_.c_str(), [](uv_fs_t* fs) {
-    const std::unique_ptr<Request> ended(static_cast<Request*>(fs->data));
-    if (fs->result == 0) {
-      const auto* const disk = static_cast<const uv_statfs_t*>(fs->ptr);
-      ended->examination->result.disk_free = disk->f_bavail * disk->f_bsize;
-      ended->examination->result.is_disk_known = true;
-    }
-    uv_fs_req_cleanup(fs);
+  disk_.Ask(read, [examination](const Error& error, std::optional<uint64_t> free) {
+    examination->result.disk_error = error;
+    examination->result.is_disk_known = free.has_value();
+    examination->result.disk_free = free.value_or(0);
   });
-  if (error != 0) delete request;
 }
 
 // ---- Questions of other members ----

@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,6 +14,7 @@
 #include "src/member/queries/inquiry_messages.h"
 #include "src/member/queries/questions.h"
 #include "src/runtime/driver.h"
+#include "src/runtime/loop/errands.h"
 
 namespace muster::member {
 
@@ -34,8 +34,10 @@ void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const P
 class Inquiries : public model::Inquiries {
  public:
   // `questions` and `driver` outlive all calls.
-  Inquiries(Questions* questions, runtime::Driver* driver, std::string data_dir)
-      : questions_(questions), driver_(driver), data_dir_(std::move(data_dir)) {}
+  Inquiries(Questions* questions, runtime::Driver* driver, std::string data_dir);
+
+  // Stops waiting for the disk. The loop must turn once more.
+  void Close() { disk_.Close(); }
 
   // A question of another member. False: it is another kind of question.
   bool OnQuestion(const core::AskReport& report);
@@ -51,13 +53,14 @@ class Inquiries : public model::Inquiries {
   // `some`: the members to ask; null: all.
   void Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Duration patience,
            Questions::Done done);
-  void ReadDisk(const std::shared_ptr<Examination>& examination) const;
+  void ReadDisk(const std::shared_ptr<Examination>& examination);
   PathPing ping() const;
   std::vector<HostId> SomePeers() const;
 
   Questions* const questions_;
   runtime::Driver* const driver_;
   const std::string data_dir_;
+  runtime::Errands disk_;  // reads the free space
   size_t open_rounds_ = 0;
 };
 

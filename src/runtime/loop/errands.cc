@@ -11,6 +11,13 @@
 #include "src/runtime/loop/thread_owner.h"
 
 namespace muster::runtime {
+namespace {
+
+constexpr char kRaiseThreadLimit[] =
+    "raise the limit for threads: TasksMax= in the systemd unit, the container's limit for "
+    "processes, or ulimit -u";
+
+}  // namespace
 
 // What the loop shares with a thread, which can outlive the Errands.
 struct Errands::Desk {
@@ -22,7 +29,9 @@ struct Errands::Desk {
 
 Error Errands::ErrorOf(int error) {
   if (error == 0) return {};
-  if (error != ETIMEDOUT) return SystemError(error).At("cannot start a thread");
+  if (error != ETIMEDOUT) {
+    return SystemError(error).At("cannot start a thread").OrTry(kRaiseThreadLimit);
+  }
   return {errors::kDiskHangs, "the disk is not responding",
           "check the disks and network mounts of this host"};
 }
