@@ -14,6 +14,8 @@
 #include <variant>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/error_codes.h"
 #include "src/base/secret_text.h"
@@ -82,6 +84,35 @@ std::vector<std::string> SplitVariable(const OptionDef& def, std::string_view te
 // Since version 2.4, CLI11 refuses ':' and '=' in the name of a positional argument.
 std::string NameForParser(const OptionDef& def) {
   return absl::StrReplaceAll(def.flags, {{":", "_"}, {"=", "_"}});
+}
+
+// A list from a flag or variable replaces the list in the config file. Returns a warning if entries
+// of `item` are lost in this way. A tag that only gets another value is not lost.
+std::optional<std::string> WarnOfHiddenEntries(const OptionDef& def, const ConfigItem& item,
+                                               const agent::Config& config,
+                                               const std::string& path) {
+  const auto origin = config.origins.find(def.flag());
+  if (origin == config.origins.end() || origin->second.starts_with("file")) return std::nullopt;
+  const bool is_tag = item.key == "tag";
+  const auto name_of = [is_tag](const std::string& entry) {
+    return is_tag ? entry.substr(0, entry.find('=')) : entry;
+  };
+  std::set<std::string> hidden;
+  for (const std::string& entry : item.values) hidden.insert(name_of(entry));
+  for (const std::string& entry : *std::get<std::vector<std::string>*>(def.target)) {
+    hidden.erase(name_of(entry));
+  }
+  if (is_tag && !config.zone.empty()) hidden.erase("zone");
+  if (hidden.empty()) return std::nullopt;
+  const std::string source = origin->second == "flag" ? def.flag() : def.env();
+  // Entries are only counted, because a command in `join` can contain a secret.
+  const std::string lost = is_tag ? "these tags are ignored: " + absl::StrJoin(hidden, ", ")
+                           : hidden.size() == 1
+                               ? "1 entry is ignored"
+                               : absl::StrCat(hidden.size(), " entries are ignored");
+  return absl::StrCat(source, " replaces all of ", is_tag ? "the tags" : "'" + item.key + "'",
+                      " in the config file (line ", item.line, " of ", path, "), so ", lost,
+                      "; give all values either in the file or with ", source);
 }
 
 class Parser {
@@ -403,6 +434,12 @@ std::vector<Failure> Parser::ApplyFile() {
     if (item.key == "tag") settings_->agent.has_tags_in_file = true;
     std::optional<Failure> failure = ApplyItem(item, path);
     if (failure) file->Report(item.line, *std::move(failure));
+  }
+  for (const ConfigItem& item : file->items) {
+    const OptionDef* const def = FlagIn(Selected()->options, "--" + item.key);
+    if (def == nullptr || !def->is_list()) continue;
+    std::optional<std::string> warning = WarnOfHiddenEntries(*def, item, settings_->agent, path);
+    if (warning) file->warnings.push_back(*std::move(warning));
   }
   AddFolderFiles(path, &*file);
   settings_->unread_tables = std::move(file->unread_tables);

@@ -30,7 +30,7 @@ class ConfigFolderTest(RackTest):
         done = subprocess.run([self.rack.program, "config", *map(str, words)], text=True,
                               capture_output=True)
         self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout + done.stderr
+        return done.stdout + (done.stderr if words[0] == "check" else "")
 
     def test_commands_come_only_from_trusted_entries_of_a_shared_directory(self):
         elsewhere = "mkdir -m 1777 tmp; mv muster.d/a.toml tmp; ln -s ../tmp/a.toml muster.d"
@@ -101,3 +101,20 @@ class ConfigFolderTest(RackTest):
         write(config, read(config) + handler("true", more='timeout = "1m"'))
         self.assertEqual(self.muster("show", "--config", config).count("[[handler]]\nmatch"), 3)
         self.assertIn("runs twice for each event", self.muster("check", config))
+
+    def test_a_flag_or_variable_that_hides_entries_of_the_file_causes_a_warning(self) -> None:
+        config = self.lay_out("rm muster.d/a.toml")
+        write(config, read(config) + 'join = ["127.0.0.8", "127.0.0.9"]\n'
+              '[tags]\nrole = "web"\nzone = "a"\n')
+        self.assertRegex(self.muster("check", config, "--tag=rack=7"), "--tag .*: role, zone;")
+        self.assertRegex(self.muster("check", config, "--join=127.0.0.8"), "'join' .* 1 entry is")
+        for flags in ([], ["--tag=role=db", "--zone=b"], ["--join=127.0.0.9", "--join=127.0.0.8"]):
+            self.assertNotIn("replaces", self.muster("check", config, *flags))
+        shown = subprocess.run([self.rack.program, "config", "show", f"--config={config}"],
+                               env={"MUSTER_TAG": "role=db"}, text=True, capture_output=True)
+        self.assertRegex(shown.stderr, "MUSTER_TAG replaces .*: zone;")
+        write(config, '[tags]\nrole = "web"\n')
+        host = self.rack.add(f"--config={config}", "--tag=rack=7")
+        host.start()
+        self.assertIn("these tags are ignored: role;", host.log())
+        host.says("reload", 0, "these tags are ignored: role;")

@@ -30,8 +30,8 @@ variable with commas. You can also set the flags in a TOML config file (--config
   join = ["10.0.0.8", "db-1"]
   [tags]
   role = "web"
-Flags override environment variables; both override the config file. Use 'muster config check' to
-validate the file.
+Flags override environment variables; both override the config file. Lists are not merged: one
+--tag replaces all tags in the file. Use 'muster config check' to validate the file.
 
 Signals:
   SIGTERM, SIGINT   leave the cluster and shut down gracefully; a second signal stops immediately

@@ -254,6 +254,7 @@ ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
   const agent::Config seen = AsTheServiceSeesIt(options.agent);
   const absl::StatusOr<agent::Settings> resolved = agent::ResolveSettings(seen, host);
   if (!resolved.ok()) return output.Fail(FailureOf(resolved.status()));
+  for (const std::string& warning : options.agent.warnings) output.Warn(warning);
   agent::Config effective = agent::EffectiveConfig(seen, *resolved);
   const std::vector<Setting> settings = SettingsOf(&effective);
   if (IsJson(output)) {
