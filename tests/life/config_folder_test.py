@@ -118,3 +118,15 @@ class ConfigFolderTest(RackTest):
         host.start()
         self.assertIn("these tags are ignored: role;", host.log())
         host.says("reload", 0, "these tags are ignored: role;")
+
+    def test_the_example_in_the_help_does_not_install_a_file_that_conflicts(self) -> None:
+        config = self.lay_out("mkdir work")
+        examples = self.muster("check", "--help").split("\n\n")[0].partition("\n")[2]
+        script = f'muster() {{ "{self.rack.program}" "$@"; }}\n' + examples.replace(
+            "/etc/muster", str(config.parent))
+        for name, is_installed in (("plain", False), ("other", True)):
+            write(config.parent / "work/new.toml",
+                  f'advertise = "127.0.0.1"\n[[service]]\nname = "{name}"\nport = 81\n'
+                  'check = "http:/health"\n')
+            subprocess.run(["sh", "-c", script], cwd=config.parent / "work", capture_output=True)
+            self.assertEqual(name in read(config), is_installed)

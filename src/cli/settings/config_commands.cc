@@ -270,10 +270,15 @@ ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
 const CommandText kConfigCheckText = {
     "config check", "[FILE]", "check a config file, without starting an agent",
     R"(  muster config check /etc/muster/muster.toml
+  ln -sfn /etc/muster/muster.d new.d
   muster config check new.toml && mv new.toml /etc/muster/muster.toml
 )",
     R"(Reports up to 100 errors that 'muster agent --config FILE' would encounter, with their line
 numbers, and exits with code 1 if there are any. Agent flags and environment variables also apply.
+
+FILE is checked as the main config file, together with the drop-in directory that is named after it:
+new.d for new.toml. To check a replacement for another file, first link that name to the other
+file's directory, as in the example. To check a drop-in file, check its main config file.
 
 The command also reads the key, token and certificate files that the configuration refers to, so run
 it as the agent's user or as root. It rejects handler and health check programs that are missing or
