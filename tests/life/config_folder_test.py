@@ -130,3 +130,10 @@ class ConfigFolderTest(RackTest):
                   'check = "http:/health"\n')
             subprocess.run(["sh", "-c", script], cwd=config.parent / "work", capture_output=True)
             self.assertEqual(name in read(config), is_installed)
+
+    def test_the_error_for_tags_in_the_folder_says_where_they_belong(self) -> None:
+        config = self.lay_out("""printf '[tags]\\nrole = "web"' >muster.d/a.toml""")
+        done = subprocess.run([self.rack.program, "config", "check", config], text=True,
+                              capture_output=True)
+        self.assertIn("cannot set the member's tags", done.stderr)
+        self.assertIn(f"move them to {config};", done.stderr)

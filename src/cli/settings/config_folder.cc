@@ -181,6 +181,19 @@ void WarnOfEqualHandlers(ConfigFile* file) {
   }
 }
 
+Failure MisplacedSetting(const ConfigItem& item, const std::string& path,
+                         const std::string& config_path) {
+  const std::string what = "a file in the config directory cannot set ";
+  const std::string where = absl::StrCat("line ", item.line, " of ", path);
+  if (item.key == "tag") {
+    return {errors::kBadConfigFile, what + "the member's tags", where,
+            "move them to " + config_path +
+                "; to tag a service, write tags = { role = \"web\" } below its [[service]]"};
+  }
+  return {errors::kBadConfigFile, what + "'" + item.key + "'", where,
+          "write [[service]] or [[handler]] above it, or move it to " + config_path};
+}
+
 }  // namespace
 
 bool HasFolderFiles(const std::string& config_path) {
@@ -211,10 +224,7 @@ void AddFolderFiles(const std::string& config_path, ConfigFile* file) {
     RemoveUntrustedCommands(config.source, &*more);
     std::ranges::move(more->warnings, std::back_inserter(file->warnings));
     for (const ConfigItem& item : more->items) {
-      report({errors::kBadConfigFile,
-              "a file in the config directory cannot set '" + item.key + "'",
-              absl::StrCat("line ", item.line, " of ", path),
-              "write [[service]] or [[handler]] above it, or move it to " + config_path});
+      report(MisplacedSetting(item, path, config_path));
     }
     for (const auto& [line, problem] : more->problems) report(problem);
     std::ranges::move(more->services, std::back_inserter(file->services));
