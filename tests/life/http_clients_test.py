@@ -43,7 +43,7 @@ class HttpClientsTest(RackTest):
             return client
 
         polls = [request(poll) for _ in range(TCP_LIMIT)]
-        host.says("doctor", 1, "a limit has been reached: 1000 of 1000 long-lived connections")
+        host.says("doctor", 3, "a limit has been reached: 1000 of 1000 long-lived connections")
         for _ in range(2):
             assert request(poll).recv(12) == b"HTTP/1.1 429"
         until(lambda: host.log().count("event=http.limit"), 1)
