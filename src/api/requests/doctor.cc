@@ -173,25 +173,48 @@ std::optional<CheckAnswer> CheckZones(const Patient& subject) {
   return Ok(finding);
 }
 
+// "3.000s to 5.000s behind the clocks of 2 members (a, b)". `offsets` is not empty.
+std::string DescribeOffsets(const std::vector<Duration>& offsets, const char* direction,
+                            std::vector<std::string> names) {
+  const auto [least, most] = std::ranges::minmax(offsets);
+  const std::string from = FormatDuration(Duration::Millis(least.millis()));
+  const std::string to = FormatDuration(Duration::Millis(most.millis()));
+  return absl::StrCat(from, from == to ? "" : " to " + to, " ", direction, " the clocks of ",
+                      Members(offsets.size()), " (", List(std::move(names)), ")");
+}
+
+// Fails if no member agrees with this host, or if most members differ from it in one direction.
 CheckAnswer CheckClock(const Patient& subject) {
-  std::vector<Duration> leads;
-  for (const Peer& peer : subject.checkup.peers) {
-    if (peer.has_answered) leads.push_back(peer.clock_lead);
+  const auto tested =
+      static_cast<size_t>(std::ranges::count(subject.checkup.peers, true, &Peer::has_answered));
+  if (tested == 0) return Skipped("no other member reported its time");
+  size_t agreeing = tested;
+  bool is_outvoted = false;
+  std::vector<std::string> differences;
+  for (const bool is_behind : {true, false}) {
+    std::vector<Duration> offsets;
+    std::vector<std::string> names;
+    for (const Peer& peer : subject.checkup.peers) {
+      const Duration offset = is_behind ? peer.clock_lead : -peer.clock_lead;
+      if (!peer.has_answered || offset <= kClocksApart) continue;
+      offsets.push_back(offset);
+      names.push_back(subject.NameOf(peer.id));
+    }
+    if (offsets.empty()) continue;
+    agreeing -= offsets.size();
+    is_outvoted = is_outvoted || 2 * offsets.size() > tested;
+    differences.push_back(
+        DescribeOffsets(offsets, is_behind ? "behind" : "ahead of", std::move(names)));
   }
-  if (leads.empty()) return Skipped("no other member reported its time");
-  std::sort(leads.begin(), leads.end());
-  const Duration lead = leads[leads.size() / 2];
-  const Duration apart = std::max(lead, -lead);
-  const std::string others = Members(leads.size());
-  if (apart <= kClocksApart) {
-    return Ok(absl::StrCat("this host's clock is within ", FormatDuration(kClocksApart),
-                           " of the clocks of ", others));
+  const std::string agreement = absl::StrCat("within ", FormatDuration(kClocksApart),
+                                             " of the clocks of ", Members(agreeing));
+  const std::string difference = absl::StrJoin(differences, ", and ");
+  if (agreeing > 0 && !is_outvoted) {
+    return Ok(absl::StrCat("this host's clock is ", agreement,
+                           difference.empty() ? "" : "; note: it is " + difference));
   }
-  const std::string offset = FormatDuration(Duration::Millis(apart.millis()));
   return Wrong(
-      lead > Duration::Zero()
-          ? absl::StrCat("this host's clock is ", offset, " behind the clocks of ", others)
-          : absl::StrCat("this host's clock is ", offset, " ahead of the clocks of ", others),
+      absl::StrCat("this host's clock is ", difference, agreeing > 0 ? ", but " + agreement : ""),
       "run an NTP client such as chrony; failure detection still works, but timestamps in "
       "logs and events are inconsistent");
 }

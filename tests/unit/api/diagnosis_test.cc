@@ -179,6 +179,25 @@ TEST_F(DiagnosisTest, Clock) {
   ExpectWrong("clock", "ahead of", "chrony");
 }
 
+TEST_F(DiagnosisTest, OneMemberWithAWrongClockIsANote) {
+  for (const int seconds : {5, -5}) {
+    checkup_.peers[1].clock_lead = Duration::Seconds(seconds);
+    EXPECT_EQ(Of("clock").result, "ok");
+    EXPECT_EQ(Of("clock").finding,
+              std::string("this host's clock is within 500ms of the clocks of 1 member; note: ") +
+                  "it is 5.000s " + (seconds > 0 ? "behind" : "ahead of") +
+                  " the clocks of 1 member (n3)");
+  }
+}
+
+TEST_F(DiagnosisTest, DifferentClockOffsetsAreNotReportedAsOne) {
+  checkup_.peers[0].clock_lead = Duration::Seconds(3);
+  checkup_.peers[1].clock_lead = Duration::Seconds(5);
+  ExpectWrong("clock", "3.000s to 5.000s behind the clocks of 2 members", "chrony");
+  checkup_.peers[0].clock_lead = -Duration::Seconds(3);
+  ExpectWrong("clock", "5.000s behind the clocks of 1 member (n3), and 3.000s ahead of", "chrony");
+}
+
 TEST_F(DiagnosisTest, DescriptorsAndDisk) {
   checkup_.descriptors = 1000;
   ExpectWrong("descriptors", "1000 of 1024", "LimitNOFILE");
