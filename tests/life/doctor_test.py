@@ -1,4 +1,4 @@
-"""How `muster doctor` reports and counts problems."""
+"""How `muster doctor` and `muster why` report problems."""
 
 from programs_test import AS_NOBODY
 from rack import RackTest
@@ -47,3 +47,12 @@ class DoctorTest(RackTest):
         host.says("doctor", 3, "disk wrong", "cannot start a thread", "TasksMax=")
         sh(f"{set_limit}$(prlimit --nproc --noheadings --raw --output=SOFT):")
         host.says("doctor", 0, "MiB of disk space are free")
+
+
+class WhyTest(RackTest):
+    def test_a_replacement_is_not_a_failure_that_lacks_evidence(self) -> None:
+        first, second = self.rack.start(2)
+        second.kill_all()
+        second.flags.append("--name=successor")
+        second.reinstall()
+        self.assertNotIn("No evidence", first.says("why n2", 0, "n2 was replaced"))

@@ -304,12 +304,18 @@ EvidenceAnswer EvidenceShape(const Backend& backend, const Testimony& testimony)
   return answer;
 }
 
-// The members that brought a verdict, but have no evidence: they do not answer, or have restarted.
+// The members that reported a suspicion or a failure, but supplied no evidence. Other changes, such
+// as a replacement or a forced leave, also have an author, but no evidence is expected for them.
 std::vector<MemberStatus> MissingAccusers(const Backend& backend,
                                           const std::vector<VerdictLog::Verdict>& verdicts,
                                           const std::vector<Testimony>& all) {
   std::set<uint32_t> missing;
-  for (const VerdictLog::Verdict& verdict : verdicts) missing.insert(verdict.by);
+  for (const VerdictLog::Verdict& verdict : verdicts) {
+    if (verdict.type == core::EventType::kMemberSuspected ||
+        verdict.type == core::EventType::kMemberFailed) {
+      missing.insert(verdict.by);
+    }
+  }
   missing.erase(0);
   for (const Testimony& testimony : all) missing.erase(Accusers::Begin(testimony.from));
   std::vector<MemberStatus> members;

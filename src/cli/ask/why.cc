@@ -107,7 +107,7 @@ void PrintVerdict(Output& output, const api::WhyAnswer& why) {
   for (const api::MemberStatus& accuser : why.missing) {
     output.DataLine("No evidence from " + TerminalSafe(accuser.name) + " (" +
                     TerminalSafe(accuser.status) +
-                    "), which reported the failure: it is not responding, or has restarted since");
+                    "), which reported the failure: its probe results are not available");
   }
   if (why.not_asked) {
     output.DataLine("Not queried: " + std::to_string(*why.not_asked) +

@@ -37,8 +37,8 @@ TEST_F(WhyTest, BeginsWithTheCause) {
             "web-1     11:59:53Z     -              failed   14x no answer  4x refused  "
             "no answer: web-3; relay silent: web-4  2 got no response, 1 reached it (web-5)\n"
             "Use -o wide to include earlier outages.\n"
-            "No evidence from web-7 (failed), which reported the failure: it is not responding, or "
-            "has restarted since\n");
+            "No evidence from web-7 (failed), which reported the failure: its probe results are "
+            "not available\n");
 }
 
 TEST_F(WhyTest, WideShowsEarlierSilences) {
