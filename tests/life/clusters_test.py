@@ -1,5 +1,6 @@
 """The manual's clusters.md: a cluster is renamed, or a host moves to another one."""
 
+import glob
 import json
 import os
 import re
@@ -152,6 +153,30 @@ class ClustersTest(RackTest):
         host.says("restart --restore ../nothing", 2, "there is no archived data", "../nothing")
         host.succeeds(remedy)
         until(lambda: values(prod).get("staging"), "staging")
+
+    def test_no_value_is_lost_silently_after_a_long_downtime(self):
+        """It takes a minute, because the agents wait that long for the values of other members."""
+        def start_after(host, days):
+            host.stop()
+            host.environment |= {
+                "LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
+                "FAKETIME": f"+{days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
+            host.start()
+
+        (idle,), (busy,) = self.form("idle", 1), self.form("busy", 1)
+        for host in idle, busy:
+            start_after(host, 8)
+            host.says("history", 0, "stopped for more than 7 days")
+        busy.succeeds("send config new --key early --retain")
+        until(lambda: values(idle), {"db": "idle", "idle": "idle"})
+        idle.says("status --check", 0)
+        busy.says("status --check", 3, "were archived", "muster restart --restore='busy'")
+        assert values(busy) == {"early": "new"}
+        for days in 14, 20:  # the archive is now older than 7 days, too
+            start_after(busy, days)
+        busy.succeeds("restart --restore=busy")
+        assert values(busy) == {"db": "busy", "busy": "busy", "early": "new"}
+        busy.says("status --check", 0)
 
     def join(self, host, other):
         host.succeeds(f"join {other.ip}")

@@ -25,6 +25,10 @@ constexpr int64_t kTickMs = 1000;
 // The time spent waiting is saved so often within `forget-after`.
 constexpr int64_t kSavesPerWait = 16;
 
+// Must equal kMemory in src/core/events/messages.h, which is private to the core.
+constexpr Duration kRemovalMemory = Duration::Seconds(7 * 24 * 3600);
+constexpr char kLongDowntime[] = "by its clock, this agent was stopped for more than 7 days";
+
 std::string RestoreCommand(const std::string& cluster) {
   return "muster restart --restore='" + absl::StrReplaceAll(cluster, {{"'", "'\\''"}}) + "'";
 }
@@ -51,6 +55,7 @@ ClusterBinding::ClusterBinding(member::Member* member, bool has_cluster_setting)
       tick_(member->folder().loop()),
       review_(member->folder().loop()) {
   ReadFiles();
+  is_restore_ordered_ = !note_.restore.empty();
   NoteChange();
   note_file_.SaveAtStart(NoteText());
   if (!note_.restore.empty()) Restore();
@@ -131,6 +136,11 @@ core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
   events_ = events;
   core::events::Start start = events->TakeStart();
   start.confinement = &confinement_;
+  // The operator wants these values, however old the archive is.
+  if (is_restore_ordered_ && note_.restore.empty() && !start.retained.empty()) {
+    start.away = std::min(start.away, kRemovalMemory);
+  }
+  NoteOldValues(start);
   if (note_.cluster == cluster_) return start;
   const bool is_empty = !events->lacks_past() && start.senders.empty() && start.retained.empty();
   if (is_empty && !note_.is_invited) {
@@ -147,11 +157,17 @@ core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
 void ClusterBinding::Start(std::function<void(const std::string&)> tell) {
   tell_ = std::move(tell);
   if (!news_.empty()) Tell(news_);
+  if (!old_values_.empty()) {
+    Tell(absl::StrCat(kLongDowntime, ", so its stored retained values (count: ", old_values_.size(),
+                      ") are hidden for the first minute; it then uses them again if the cluster "
+                      "has no values, and otherwise archives those that the cluster lacks"));
+  }
   member_.data_origin().SetKeeper(std::bind_front(&ClusterBinding::Answer, this));
   if (is_pending_) BeginPending();
 }
 
 void ClusterBinding::OnReports(const std::vector<core::EventReport>& reports) {
+  ArchiveIfValuesAreDropped(reports);
   const bool is_undecided = is_pending_ && !note_.is_shared;
   if (!is_undecided && !carried_.awaits_copies()) return events_->OnReports(reports);
   const HostId self = member_.identity().record.id();
@@ -383,6 +399,7 @@ void ClusterBinding::SetAside(const std::string& stranger, bool has_lone_host) {
                                    .was_last = note_.was_last,
                                    .has_lone_host = has_lone_host};
   EndPending(true);
+  old_values_.clear();
   if (archive.has_values) last_.unreviewed = note_.cluster;
   SaveLast();
   member_.data_origin().BeginAnew();
@@ -433,6 +450,45 @@ void ClusterBinding::ReviewWhenFetched(const ownership::Archive& archive, const 
   });
 }
 
+// ---- After a long downtime ----
+
+void ClusterBinding::NoteOldValues(const core::events::Start& start) {
+  if (start.away <= kRemovalMemory) return;
+  for (const UserEventRef& value : start.retained) {
+    if (!value->is_removal()) old_values_[{value->name, value->key}] = value;
+  }
+}
+
+// The node cannot know whether the cluster has removed a key, or has lost it because all members
+// were stopped. It drops the value in both cases, so the operator has to decide.
+void ClusterBinding::ArchiveIfValuesAreDropped(const std::vector<core::EventReport>& reports) {
+  if (old_values_.empty()) return;
+  bool is_dropped = false;
+  for (const core::EventReport& report : reports) {
+    if (report.part == core::kServicesPart || !report.event || !report.is_shown) continue;
+    const UserEvent& value = *report.event;
+    const auto found = old_values_.find({value.name, value.key});
+    if (!value.is_retained() || found == old_values_.end()) continue;
+    const UserEvent& old = *found->second;
+    // The node reports a dropped value as a removal with the same rank.
+    is_dropped |= value.rank() == old.rank()
+                      ? value.is_removal()
+                      : value.rank() < old.rank() && value.sent_at < old.sent_at;
+    old_values_.erase(found);
+  }
+  if (!is_dropped) return;
+  old_values_.clear();  // the copy has all of them
+  events_->ArchiveCopy(cluster_, [this](const absl::Status& copied) {
+    const std::string what =
+        absl::StrCat(kLongDowntime, ", and has dropped retained values that the cluster lacks; ");
+    if (!copied.ok()) return Tell(what + "they could not be archived: " + Error::Of(copied).Line());
+    last_.unreviewed = cluster_;
+    SaveLast();
+    Tell(absl::StrCat(what, "they were archived in ", shelf_.PathOf(cluster_),
+                      "; to share them with the cluster, run: ", RestoreCommand(cluster_)));
+  });
+}
+
 // A command fails only while the agent stops.
 void ClusterBinding::Command(const std::function<void()>& command) {
   member_.driver().Command(command).IgnoreError();
@@ -459,7 +515,15 @@ standing::ClusterChange ClusterBinding::Describe() const {
                       name);
     }
   }
-  if (const std::string& name = last_.unreviewed; !name.empty() && !review_.is_active()) {
+  if (const std::string& name = last_.unreviewed; name == cluster_) {
+    change.archived.finding =
+        absl::StrCat("retained values that the cluster lacks were archived in ",
+                     shelf_.PathOf(name), ", because, ", kLongDowntime);
+    change.archived.remedy = absl::StrCat(
+        "if they were removed in the meantime, confirm that with 'muster restart'; if all agents "
+        "were stopped and the values are missing, run: ",
+        RestoreCommand(name));
+  } else if (!name.empty() && !review_.is_active()) {
     change.archived.finding = absl::StrCat(
         "the retained values of cluster '", name, "' were archived in ", shelf_.PathOf(name),
         ", because this host appears to have moved to another cluster");

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -75,6 +76,8 @@ class ClusterBinding {
   void Share(const std::vector<ownership::Contact>& contacts, bool is_complete);
   void SetAside(const std::string& stranger, bool has_lone_host);
   void ReviewWhenFetched(const ownership::Archive& archive, const Keys& keys);
+  void NoteOldValues(const core::events::Start& start);
+  void ArchiveIfValuesAreDropped(const std::vector<core::EventReport>& reports);
   void Command(const std::function<void()>& command);
   void Tell(std::string news);
 
@@ -91,6 +94,9 @@ class ClusterBinding {
   EventKeeper* events_ = nullptr;
   core::events::Confinement* confinement_ = nullptr;
   std::optional<std::pair<HostId, member::Origin>> invitation_;  // during the archiving
+  // The values from before a long downtime that the cluster has not confirmed or replaced yet.
+  std::map<Keys::value_type, UserEventRef> old_values_;
+  bool is_restore_ordered_ = false;  // by the operator, for this start
   bool is_pending_ = false;
   bool had_values_ = false;  // at the start; the guest can be holding them back
   runtime::Timer decision_;

@@ -1,6 +1,10 @@
 #include "src/store/journal/journal_shelf.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include <cerrno>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -21,6 +25,15 @@ absl::Status MoveDatabase(const std::string& from, const std::string& to) {
   return absl::OkStatus();
 }
 
+// The limits of the journal keep the file small enough for memory.
+absl::Status CopyDurably(const std::string& from, const std::string& to) {
+  struct stat info {};
+  if (stat(from.c_str(), &info) != 0) return FileError("read", from, errno);
+  MUSTER_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                          ReadSmallFile(from, static_cast<size_t>(info.st_size)));
+  return bytes ? ReplaceDurably(to, *bytes) : FileError("read", from, ENOENT);
+}
+
 }  // namespace
 
 std::string JournalShelf::PathOf(const std::string& cluster) const {
@@ -35,15 +48,31 @@ std::string JournalShelf::PathOf(const std::string& cluster) const {
 
 bool JournalShelf::Has(const std::string& cluster) const { return IsThere(PathOf(cluster)); }
 
-absl::StatusOr<std::string> JournalShelf::Shelve(const std::string& cluster) const {
-  const std::string in_use = folder_ + "/events.db";
+absl::StatusOr<std::string> JournalShelf::MakeRoom(const std::string& cluster) const {
   const std::string place = PathOf(cluster);
   std::string earlier = place;
-  if (!IsThere(in_use)) return earlier;
   for (int number = 1; IsThere(earlier); ++number) earlier = absl::StrCat(place, ".", number);
   if (earlier != place) MUSTER_RETURN_IF_ERROR(MoveDatabase(place, earlier));
-  MUSTER_RETURN_IF_ERROR(MoveDatabase(in_use, place));
   return earlier;
+}
+
+absl::StatusOr<std::string> JournalShelf::Shelve(const std::string& cluster) const {
+  const std::string in_use = folder_ + "/events.db";
+  if (!IsThere(in_use)) return PathOf(cluster);
+  MUSTER_ASSIGN_OR_RETURN(std::string earlier, MakeRoom(cluster));
+  MUSTER_RETURN_IF_ERROR(MoveDatabase(in_use, PathOf(cluster)));
+  return earlier;
+}
+
+absl::Status JournalShelf::AddCopy(const std::string& cluster) const {
+  MUSTER_RETURN_IF_ERROR(MakeRoom(cluster).status());
+  // The main file comes last, so that Has() is true only for a complete copy.
+  for (const char* const suffix : {"-wal", ""}) {
+    const std::string from = folder_ + "/events.db" + suffix;
+    if (*suffix != 0 && !IsThere(from)) continue;
+    MUSTER_RETURN_IF_ERROR(CopyDurably(from, PathOf(cluster) + suffix));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status JournalShelf::Exchange(const std::string& cluster, const std::string& wanted) const {
