@@ -126,6 +126,23 @@ class DownServicesTest(RackTest):
         said = other.says("history", 0, "went down: exit code 1")
         assert "not checked yet" not in said, said
 
+    def test_instances_without_a_check_are_logged_after_a_crash_and_a_reboot(self) -> None:
+        host, = self.rack.start(1)
+        host.get("/v1/services/db:5432", "PUT")
+        host.get("/v1/services/job:9000", "PUT", '{"status": "down"}')
+        host.offer_web()
+        host.stop()
+        host.start()
+        assert "services.unchecked" not in host.log()
+        for changes in ({"has_stopped": False}, {"saved_us": 1}):
+            host.stop()
+            before = host.log().count("services.unchecked services=db:5432 ")
+            saved = json.loads(read(f"{host.data}/services.json"))
+            write(f"{host.data}/services.json", json.dumps(saved | changes), 0o600)
+            host.start()
+            host.says("services db", 0, "1 up")
+            until(lambda: host.log().count("services.unchecked services=db:5432 "), before + 1)
+
     def test_a_service_of_the_api_says_why_it_is_down(self):
         host, = self.rack.start(1)
         assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]

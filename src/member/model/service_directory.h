@@ -123,6 +123,7 @@ class ServiceDirectory {
     ServiceStatus status = ServiceStatus::kUp;  // without a check
     std::string reason;                         // of kDown
     bool is_configured = false;                 // it is a [[service]]
+    bool is_held = false;  // set by FindOrder(): a process holds it, or is expected to reconnect
 
     ServiceKey key() const { return {name, port, ip}; }
     ServiceInstance ToInstance(TimePoint since, const HostId& member = {}) const {

@@ -234,6 +234,7 @@ std::optional<OwnServices::Order> OwnServices::FindOrder(const model::ServiceKey
   const auto found = services_.find(key);
   if (found == services_.end() || found->second.is_gone()) return std::nullopt;
   Order order = found->second.order;
+  order.is_held = found->second.owner == Owner::kProgram;
   if (found->second.owner == Owner::kConfig) {
     order.check.clear();  // it can hold a password
     order.check_options = {};

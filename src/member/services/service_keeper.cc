@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/base/error.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
@@ -26,6 +27,26 @@ model::KeptServer ServerOn(const core::MemberView& member, model::ServiceInstanc
   const wire::Attributes& host = member.attributes();
   service.status = model::ServiceStatus::kUp;
   return {std::move(service), host.name, host.address, false, std::string(wire::ZoneOf(host.tags))};
+}
+
+// Nothing tells the agent whether the applications of these instances have survived.
+void WarnOfUnchecked(const OwnServices& own) {
+  std::vector<std::string> names;
+  for (const model::ServiceInstance& service : own.set()) {
+    const std::optional<OwnServices::Order> order = own.FindOrder(service.key());
+    if (!order || order->is_configured || order->is_held || !order->check.empty()) continue;
+    if (service.status == model::ServiceStatus::kUp) names.push_back(service.key().ToString());
+  }
+  if (names.empty()) return;
+  runtime::LogWarning(
+      runtime::LogLine()
+          .Add("event", "services.unchecked")
+          .Add("services", absl::StrJoin(names, ", "))
+          .Add("detail",
+               "these instances have no health check, so they are still up after a reboot or a "
+               "crash of the agent, even if their applications are not running")
+          .Add("try", "register them with a health check or with hold=1")
+          .text());
 }
 
 }  // namespace
@@ -93,8 +114,10 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
   }
   // After a crash, the programs run on, unless the host has restarted since.
   const int64_t host_began_us = runtime::UnixMicrosNow() - runtime::UptimeMicrosNow();
-  const bool has_crashed = !saved->has_stopped && saved->saved_us > host_began_us;
+  const bool has_rebooted = saved->saved_us <= host_began_us;
+  const bool has_crashed = !saved->has_stopped && !has_rebooted;
   own_.Start(configured, *saved, is_restart || has_crashed);
+  if (!is_restart && (has_rebooted || has_crashed)) WarnOfUnchecked(own_);
   if (!driver->was_member()) return;
   for (const model::KeptServer& server : ReadServers(folder)) kept_.Lose(server, true);
 }
