@@ -143,6 +143,24 @@ class DownServicesTest(RackTest):
             host.says("services db", 0, "1 up")
             until(lambda: host.log().count("services.unchecked services=db:5432 "), before + 1)
 
+    def test_a_change_to_a_held_instance_warns_that_it_is_temporary(self) -> None:
+        host, = self.rack.start(1)
+        host.spawn(*host.command("run --service web:8080 --tag v=1 --check exec:true -- sleep 999"))
+        host.says("services web", 0, "1 up")
+        host.get("/v1/services/db:5432", "PUT")
+
+        def warns(service: str, body: str) -> bool:
+            answer = host.request("PUT", f"/v1/services/{service}?update=1", body)
+            assert answer.status == 200, answer
+            return "lasts only until" in answer.headers.get("Muster-Warning", "")
+
+        assert not warns("db:5432", '{"weight": 9}')
+        assert not warns("web:8080", '{"check": "", "status": "up"}')
+        assert warns("web:8080", '{"weight": 9}')
+        assert warns("web:8080", '{"tags": {"v": "2"}}')
+        host.says("restart", 0)
+        until(lambda: "service.replaced service=web:8080" in host.log())
+
     def test_a_service_of_the_api_says_why_it_is_down(self):
         host, = self.rack.start(1)
         assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]

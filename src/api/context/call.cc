@@ -167,9 +167,15 @@ void Call::WarnOfUnsaved(std::string_view why) {
                     ToAbsl(why)));
 }
 
+void Call::AddWarning(std::string text) {
+  added_warning_ = std::move(text);
+  Warn();
+}
+
 void Call::Warn(const std::string& more) {
   std::string text = context_.backend.warning(list_);
   absl::StrAppend(&text, text.empty() || more.empty() ? "" : "; ", more);
+  absl::StrAppend(&text, text.empty() || added_warning_.empty() ? "" : "; ", added_warning_);
   // It travels as one line of the header.
   std::ranges::replace_if(text, absl::ascii_iscntrl, ' ');
   exchange_->Warn(std::move(text));

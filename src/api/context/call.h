@@ -148,6 +148,8 @@ class Call : public std::enable_shared_from_this<Call> {
   }
   // Reads the header Muster-Timeout. QueueRead() then leaves time for the answer to arrive.
   absl::Status ReadTimeout();
+  // Adds this text to the Muster-Warning header of the response.
+  void AddWarning(std::string text);
   // Runs `step` once, in the queue of all requests.
   void Queue(Step step);
   // The same for a step that reads the state. It first waits for a list that is on its way, and
@@ -190,6 +192,7 @@ class Call : public std::enable_shared_from_this<Call> {
   Timers::Id deadline_ = 0;
   size_t* counter_ = nullptr;  // in the context
   bool is_answered_ = false;
+  std::string added_warning_;
 };
 
 // The parameters that choose what a read shows, as a part of the key of its topic. Empty: all.

@@ -152,6 +152,14 @@ absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& 
   return order;
 }
 
+// The agent cannot keep such a change: a holder that reconnects looks like a new process with new
+// settings. Holders themselves send a status and an empty check, so those do not count.
+bool ChangesHeldService(const std::optional<Order>& before, const Order& after) {
+  if (!before || !before->is_held) return false;
+  return before->tags != after.tags || before->weight != after.weight ||
+         (!after.check.empty() && before->check != after.check);
+}
+
 // The answer about a service of this host: a line of JSON.
 Reply AnswerFor(const Backend& backend, const Order& order) {
   // If the directory does not list it yet.
@@ -193,13 +201,21 @@ Outcome PutService(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const bool wants_notices, call.target().Flag("notices"));
   MUSTER_ASSIGN_OR_RETURN(const Order order, ParseOrder(directory, call, holds, updates));
   // The news of a program can arrive after its end. It must not bring the service back.
-  if (updates && !directory.FindOrder(order.key())) {
+  const std::optional<Order> before = directory.FindOrder(order.key());
+  if (updates && !before) {
     return MakeError({errors::kNoSuchService, "this host has no service " + order.key().ToString(),
                       "register it without update=1"});
   }
   const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
   MUSTER_RETURN_IF_ERROR(directory.Put(order, holder));
   if (holds) return Hold(context, call, order, holder, wants_notices);
+  if (ChangesHeldService(before, order)) {
+    call.AddWarning(
+        absl::StrCat("this change lasts only until the process that holds ", order.key().ToString(),
+                     " registers it again, as it does when the agent restarts; to keep the "
+                     "change, also make it in the flags of 'muster run' or in the request "
+                     "with hold=1"));
+  }
   return call.WhenSaved(Stored::kServices,
                         [reply = AnswerFor(context.backend, order)] { return reply; });
 }

@@ -75,6 +75,16 @@ void LogDropped(const std::string& service, std::string_view why) {
                           .text());
 }
 
+void LogReplaced(const std::string& service) {
+  runtime::LogWarning(runtime::LogLine()
+                          .Add("event", "service.replaced")
+                          .Add("service", service)
+                          .Add("detail",
+                               "its process has registered it again with different tags or a "
+                               "different weight, which replace the previous values")
+                          .text());
+}
+
 void LogMaintenance(const std::string& service, bool has_begun) {
   runtime::LogInfo(runtime::LogLine()
                        .Add("event", has_begun ? "maintenance.begun" : "maintenance.ended")
@@ -290,6 +300,10 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
 
   Own& own = services_[key];
   const bool is_new = !is_known || own.is_gone();
+  if (holder != 0 && own.is_awaited &&
+      (own.order.tags != order.tags || own.order.weight != order.weight)) {
+    LogReplaced(TextOf(order));
+  }
   const bool has_new_check = TakeOrder(&own, order) || own.is_awaited;
   if (holder != 0) {
     own.owner = Owner::kProgram;
