@@ -161,6 +161,23 @@ class DownServicesTest(RackTest):
         host.says("restart", 0)
         until(lambda: "service.replaced service=web:8080" in host.log())
 
+    def test_instances_that_are_no_longer_listed_count_towards_the_limit(self) -> None:
+        host, = self.rack.start(1)
+        for port in range(9201, 9265):
+            host.get(f"/v1/services/p:{port}", "PUT", '{"status": "down"}')
+        host.stop()
+        saved = json.loads(read(f"{host.data}/services.json"))
+        for each in saved["services"]:
+            each["since_us"] -= 3600 * 10**6
+        write(f"{host.data}/services.json", json.dumps(saved), 0o600)
+        host.start()
+        until(lambda: reasons(host), {})
+        refusal = host.request("PUT", "/v1/services/web:80").text
+        assert "that is down (p:9201, " in refusal and "and 59 more" in refusal, refusal
+        host.says("doctor", 3, "a limit has been reached: 64 of 64 local services")
+        host.says("deregister p:9201", 0)
+        assert host.request("PUT", "/v1/services/web:80").status == 200
+
     def test_a_service_of_the_api_says_why_it_is_down(self):
         host, = self.rack.start(1)
         assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]

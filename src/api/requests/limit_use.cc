@@ -13,7 +13,6 @@ std::vector<LimitUse> LimitUses(const Context& context) {
   const Backend& backend = context.backend;
   const core::events::Stats events = backend.user_events()->stats();
   const StatusView status = backend.status();
-  const SharedServices services = backend.services()->of(backend.self());
   const auto cursors =
       std::ranges::count(backend.user_events()->cursors(), false, &CursorState::is_of_handler);
   const char* const remove_value =
@@ -28,9 +27,9 @@ std::vector<LimitUse> LimitUses(const Context& context) {
       {"cursors", "cursors", static_cast<size_t>(cursors), UserEvents::kCursorsMax,
        "list the cursors with 'muster cursors list', and remove unused ones with 'muster cursors "
        "remove NAME'"},
-      // Those whose program is gone give way to new ones, and `muster run` says if none does.
-      {"services", "local services", services == nullptr ? 0 : services->size(),
-       ServiceDirectory::kPerHostMax, ""},
+      {"services", "local services", backend.services()->CountOwn(), ServiceDirectory::kPerHostMax,
+       "remove an instance that you no longer need: stop its process, run 'muster deregister "
+       "NAME:PORT', or delete its [[service]]"},
       {"members", "members", status.up() + status.count(wire::State::kAway), status.members_max,
        "restart all agents with a higher --max-members"},
       {"former_members", "failed or left members (at the limit, the oldest are forgotten early)",

@@ -136,6 +136,9 @@ class ServiceDirectory {
   // The services of this host with this name and port, whatever their address. Port 0: any.
   virtual std::vector<ServiceKey> FindKeys(const std::string& name, uint16_t port) const = 0;
 
+  // How many services count towards kPerHostMax, including those that are no longer listed.
+  virtual size_t CountOwn() const = 0;
+
   // 0: no connection holds the service.
   using Holder = uint64_t;
 

@@ -260,6 +260,12 @@ std::vector<model::ServiceKey> OwnServices::FindKeys(const std::string& name, ui
   return keys;
 }
 
+// Those whose process has exited give way to new ones.
+size_t OwnServices::CountOwn() const {
+  return static_cast<size_t>(
+      std::ranges::count_if(services_, [](const auto& each) { return !each.second.is_gone(); }));
+}
+
 absl::Status OwnServices::CheckFromApi(const Order& order) const {
   if (order.check.starts_with("exec:")) {
     return Error(errors::kBadCheck,
@@ -337,19 +343,38 @@ absl::Status OwnServices::MakeRoom() {
   const auto gone = std::find_if(services_.begin(), services_.end(),
                                  [](const auto& each) { return each.second.is_gone(); });
   if (gone == services_.end()) {
-    const bool are_all_configured =
-        std::all_of(services_.begin(), services_.end(),
-                    [](const auto& each) { return each.second.owner == Owner::kConfig; });
     return Error(errors::kTooManyServices,
                  absl::StrCat("this host already has ", services_.size(),
                               " services, and that is the limit"),
-                 are_all_configured
-                     ? "remove a [[service]] from the config file, and run 'muster reload'"
-                     : "choose one in 'muster services', and stop its process or run 'muster "
-                       "deregister NAME:PORT'");
+                 RemedyForLimit());
   }
   services_.erase(gone);
   return absl::OkStatus();
+}
+
+// Names the instances that have been down longest, because `muster services` may not list them.
+std::string OwnServices::RemedyForLimit() const {
+  bool are_all_configured = true;
+  std::vector<std::pair<TimePoint, std::string>> down;
+  for (const auto& [key, own] : services_) {
+    if (own.owner == Owner::kConfig) continue;
+    are_all_configured = false;
+    if (own.order.status == ServiceStatus::kDown) down.emplace_back(own.since, key.ToString());
+  }
+  if (are_all_configured) {
+    return "remove a [[service]] from the config file, and run 'muster reload'";
+  }
+  const char* const action = ", and stop its process or run 'muster deregister NAME:PORT'";
+  if (down.empty()) return absl::StrCat("choose one in 'muster services'", action);
+  std::sort(down.begin(), down.end());
+  std::string names;
+  for (size_t i = 0; i < down.size() && i < kDownServicesNamed; ++i) {
+    absl::StrAppend(&names, i == 0 ? "" : ", ", down[i].second);
+  }
+  if (down.size() > kDownServicesNamed) {
+    absl::StrAppend(&names, " and ", down.size() - kDownServicesNamed, " more");
+  }
+  return absl::StrCat("choose an instance that is down (", names, ")", action);
 }
 
 void OwnServices::Release(const model::ServiceKey& key, Holder holder) {

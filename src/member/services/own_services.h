@@ -56,6 +56,7 @@ class OwnServices {
   // As in model::ServiceDirectory.
   std::optional<Order> FindOrder(const model::ServiceKey& key) const;
   std::vector<model::ServiceKey> FindKeys(const std::string& name, uint16_t port) const;
+  size_t CountOwn() const;
   absl::Status Put(const Order& order, Holder holder);
   void Release(const model::ServiceKey& key, Holder holder);
   absl::Status Remove(const model::ServiceKey& key);
@@ -114,6 +115,7 @@ class OwnServices {
   // Keeps the status. True: the check has changed.
   static bool TakeOrder(Own* own, const Order& order);
   absl::Status MakeRoom();
+  std::string RemedyForLimit() const;
   // A caller with only the right `use` must not keep a [[service]] out.
   void EndMaintenanceOfUser(const Key& key);
   void TakeMaintenance(Maintenance changed);

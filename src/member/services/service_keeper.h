@@ -94,6 +94,7 @@ class ServiceKeeper : public model::ServiceDirectory {
   std::vector<model::ServiceKey> FindKeys(const std::string& name, uint16_t port) const override {
     return own_.FindKeys(name, port);
   }
+  size_t CountOwn() const override { return own_.CountOwn(); }
   absl::Status Put(const Order& order, Holder holder) override;
   void Release(const model::ServiceKey& key, Holder holder) override { own_.Release(key, holder); }
   absl::Status Remove(const model::ServiceKey& key) override { return own_.Remove(key); }

@@ -59,6 +59,11 @@ class FakeServices : public ServiceDirectory {
     }
     return {keys.begin(), keys.end()};
   }
+  size_t CountOwn() const override {
+    std::set<ServiceKey> keys;
+    for (const auto& [order, holder] : orders) keys.insert(order.key());
+    return keys.size();
+  }
   absl::Status Put(const Order& order, Holder holder) override {
     if (!refusal.ok()) return refusal;
     Holder holder_now = holder;
