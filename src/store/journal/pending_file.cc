@@ -47,11 +47,16 @@ std::string EncodePending(const JournalBatch& batch, const JournalTime& now) {
     message.add_entries(Encode(entry, clock));
   }
   for (const JournalSender& sender : batch.senders) message.add_senders(Encode(sender, clock));
-  const std::string body = message.SerializeAsString();
-  std::string bytes;
-  AppendPendingWord(body.size(), &bytes);
-  AppendPendingWord(XXH3_64bits(body.data(), body.size()), &bytes);
-  return bytes.append(body);
+  // A batch can have megabytes, so it is serialized in place, after the room for its header.
+  constexpr size_t kHeaderBytes = 2 * kPendingWordBytes;
+  std::string bytes(kHeaderBytes, '\0');
+  message.AppendToString(&bytes);
+  const std::string_view body = std::string_view(bytes).substr(kHeaderBytes);
+  std::string header;
+  AppendPendingWord(body.size(), &header);
+  AppendPendingWord(XXH3_64bits(body.data(), body.size()), &header);
+  bytes.replace(0, kHeaderBytes, header);
+  return bytes;
 }
 
 // Returns nothing at the end of the file, or if the next batch is partial or damaged.
