@@ -38,7 +38,8 @@ class ConfigFolderTest(RackTest):
                 (f"chmod 1777 .; chown -R {NOBODY} muster.d", "muster.d"),
                 (f"chmod 1777 .; chown {NOBODY} muster.d", "muster.d"),
                 (f"chmod 777 muster.d; chown {NOBODY} muster.d/a.toml", "muster.d/a.toml"),
-                (f"chmod 1777 .; mv muster.d x; ln -s x muster.d; chown -h {NOBODY} muster.d",
+                # Without the sticky bit, so that fs.protected_symlinks does not refuse the link.
+                (f"chmod 777 .; mv muster.d x; ln -s x muster.d; chown -h {NOBODY} muster.d",
                  "muster.d"),
                 (f"{elsewhere}; chown {NOBODY} tmp/a.toml", "tmp/a.toml"),
                 (elsewhere, None),
