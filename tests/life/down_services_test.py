@@ -178,6 +178,12 @@ class DownServicesTest(RackTest):
         host.says("deregister p:9201", 0)
         assert host.request("PUT", "/v1/services/web:80").status == 200
 
+    def test_a_host_may_use_the_whole_limit_for_healthy_instances(self) -> None:
+        host, = self.rack.start(1)
+        for port in range(9201, 9265):
+            host.get(f"/v1/services/p:{port}", "PUT", "{}")
+        host.says("doctor", 0, "64 of 64 local services")
+
     def test_a_service_of_the_api_says_why_it_is_down(self):
         host, = self.rack.start(1)
         assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]
