@@ -39,12 +39,6 @@ class FeedTest(RemovedRackTest):
         self.assertEqual(self.host.log().count(f"the template {template} has changed"), 1)
         self.assertNotIn("new", read(self.list))
 
-    def test_a_command_cannot_have_a_time_limit_of_zero(self) -> None:
-        feed = f"feed nginx --service web --to {self.list} --once"
-        for line in f"{feed} --exec true", f"{feed} --check true", "events --exec true":
-            self.host.says(f"{line} --exec-timeout 0s", 2, "bad value for --exec-timeout: '0s'")
-        self.host.says(f"{feed} --exec-timeout 0s", 0)
-
     def start_haproxy(self) -> tuple[str, str]:
         """Starts it with one free slot. Returns its socket, and a synchronous reload command."""
         socket, config = self.folder / "socket", self.folder / "config"

@@ -204,10 +204,6 @@ bool EventReader::Confirm() {
 }
 
 std::optional<Failure> CheckEvents(const EventsOptions& options) {
-  if (options.exec_timeout == Duration::Zero() && !options.exec.empty()) {
-    return BadValue("--exec-timeout", "0s", "every command would be killed immediately",
-                    "use a longer time, or omit --exec-timeout to run without a limit");
-  }
   if (!options.exec_timeout || !options.exec.empty()) return std::nullopt;
   return Failure{errors::kBadUsage, "--exec-timeout needs --exec",
                  "it limits how long the command may run for each event",

@@ -340,11 +340,6 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
     return Failure{errors::kBadUsage, "--check needs a file",
                    "it runs before that file is replaced", "--to FILE, or remove --check"};
   }
-  if (options.exec_timeout == Duration::Zero() &&
-      !(options.exec.empty() && options.check.empty())) {
-    return BadValue("--exec-timeout", "0s", "every command would be killed immediately",
-                    "use a longer time, such as --exec-timeout 1h");
-  }
   return std::nullopt;
 }
 
