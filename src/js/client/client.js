@@ -724,17 +724,16 @@ function headerText(value) {
 function refused({ status, retryAfter }, text, warning) {
   // A proxy can send any body, and a date in Retry-After.
   const error = parsed(text)?.error;
-  const { code = 'bad_request', message = `the response has status ${status}`, ...details } =
-    typeof error?.code === 'string' ? error : {};
+  const { code, message = `the response has status ${status}`, ...details } =
+    typeof error === 'object' && error !== null ? error : {};
   if (retryAfter && Number.isFinite(Number(retryAfter))) details.retryAfter = retryAfter * 1000;
   if (warning) details.warning = warning;
-  return new MusterError(temporaryCode(status) ?? code, message, details);
+  return new MusterError(typeof code === 'string' ? code : codeOfStatus(status), message, details);
 }
 
-// These statuses mean the same whether they come from the agent or from a proxy.
-function temporaryCode(status) {
+function codeOfStatus(status) {
   if (status === 429) return 'busy';
-  return status === 408 || status >= 500 ? 'unavailable' : undefined;
+  return status === 408 || status >= 500 ? 'unavailable' : 'bad_request';
 }
 
 function query({ nearMin, ...values }) {

@@ -218,6 +218,13 @@ test('watches and subscriptions survive the temporary errors of a proxy', async 
   }
 });
 
+test('the code and message of an error body are kept', async () => {
+  agent.refusals.push([401, {}, { error: { message: 'log in' } }],
+    [500, {}, { error: { code: 'internal', message: 'a bug' } }]);
+  await assert.rejects(muster.status(), { code: 'bad_request', message: 'log in' });
+  await assert.rejects(muster.status(), { code: 'internal', message: 'a bug' });
+});
+
 test('an empty member name is an error', async () => {
   await assert.rejects(muster.member(''), { code: 'bad_request' });
 });
