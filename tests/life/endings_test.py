@@ -79,7 +79,7 @@ class EndingsTest(RackTest):
         self.start(HANG).stop()
         self.assert_killed(*KINDS)
 
-    def test_a_stop_that_signals_all_processes_kills_the_session(self) -> None:
+    def test_a_stop_that_signals_all_processes_kills_only_the_session_of_a_check(self) -> None:
         """As under systemd, SIGTERM ends each command before the agent can kill it."""
         host = self.start(HANG)
         commands = [os.getsid(int(self.first_run(kind)[0])) for kind in KINDS]
@@ -88,8 +88,10 @@ class EndingsTest(RackTest):
             os.killpg(command, signal.SIGTERM)
         until(lambda: [pid for pid in commands if runs(pid)], [])
         host.agent.send_signal(signal.SIGCONT)
+        self.assert_killed("check")
+        until(lambda: "handler.failed" in host.log())
         host.stop()
-        self.assert_killed(*KINDS)
+        assert runs(self.first_run("handler")[1]), "it may still be cleaning up"
 
     def test_a_restart_kills_the_session_and_leaves_no_zombie(self):
         host = self.start(HANG)

@@ -63,6 +63,7 @@ void ServiceCheck::Begin() {
   const Duration timeout = target_.timeout.value_or(std::clamp(every_, kTimeoutMin, kTimeoutMax));
   const auto end = [this](const CheckResult& result) { End(result); };
   if (target_.kind == CheckTarget::Kind::kExec) {
+    program_.KillOrphans();  // unlike a handler, a check has no work to finish
     program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
                    timeout,
                    [this](const ProgramRun::Result& run) { EndCommand(ResultOfRun(run)); });

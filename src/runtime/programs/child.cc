@@ -164,9 +164,9 @@ void Child::Life::Await() {
   while (waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOWAIT) != 0 && errno == EINTR) {
   }
   (info.si_code == CLD_EXITED ? end.exit_code : end.signal) = info.si_status;
-  // Until the child is reaped, no other session can get its id. The signal need not be ours:
-  // systemd sends SIGTERM to all processes, which ends a shell but maybe not the shell's command.
-  if (end.signal != 0) ProcessGroups(child, child).Kill();
+  // Until the child is reaped, no other session can get its id.
+  const bool was_killed = is_killed && end.signal == SIGKILL;
+  if (was_killed || (order.kills_orphans && end.signal != 0)) ProcessGroups(child, child).Kill();
   {
     const std::lock_guard held(reaping);
     group = 0;

@@ -29,6 +29,7 @@ class Child {
     std::vector<std::string> environment;
     std::array<int, 3> streams = {-1, -1, -1};  // they are closed here; two can be the same
     int error = 0;                              // the errno, if the caller could not open one
+    bool kills_orphans = false;  // also kill the session if somebody else's signal ends the program
   };
   struct End {
     int start_error = 0;  // the errno, if the program never began; ECANCELED after Kill()

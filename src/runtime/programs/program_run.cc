@@ -46,6 +46,7 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   remind_ = nullptr;
   timeout_ = timeout;
   Child::Order order = {run[0], run, EnvironmentOfCommand(run), {input, -1, -1}};
+  order.kills_orphans = kills_orphans_;
   order.error = OpenPipes(&order.streams);
   if (order.error == 0 && input < 0) order.error = EMFILE;
   child_.Start(loop, std::move(order), [this](const Child::End& end) { Finish(end); });

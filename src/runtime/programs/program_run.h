@@ -50,6 +50,9 @@ class ProgramRun {
   // In later runs, all of the standard output goes to Result::data, and Result::output has only the
   // standard error. A program that prints more than `bytes_max` is killed.
   void KeepData(size_t bytes_max) { data_max_ = bytes_max; }
+  // In later runs, any signal that ends the program also kills its session. systemd sends SIGTERM
+  // to all processes, which ends a shell, but maybe not the shell's command.
+  void KillOrphans() { kills_orphans_ = true; }
   // `remind` runs once if the present run takes longer than `after`.
   void RemindAfter(Duration after, std::function<void()> remind);
   bool is_running() const { return done_ != nullptr; }
@@ -71,6 +74,7 @@ class ProgramRun {
   int output_fd_ = -1;
   int data_fd_ = -1;
   size_t data_max_ = 0;
+  bool kills_orphans_ = false;
   Duration timeout_;
   uint64_t end_ms_ = 0;  // by the loop's clock
   uint64_t remind_ms_ = 0;
