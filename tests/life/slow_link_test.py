@@ -18,3 +18,9 @@ class SlowLinkTest(RackTest):
             far.says("reachability", 0)
             for host in far, first:
                 self.assertRegex(host.muster("doctor"), "^0 .*udp ok .*tcp ok ")
+
+    @timing.test(limit=0.15)
+    def test_ping_reports_a_silent_member_within_a_short_timeout(self) -> None:
+        first, second = self.rack.start(2)
+        second.drop("iif eth0")
+        self.assertRegex(first.muster("ping n2 --timeout 1s"), "^3 ")

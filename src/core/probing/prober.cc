@@ -30,14 +30,16 @@ constexpr int64_t kTripsOfStream = 3;
 // When the ping is repeated, in eighths of the wait for relays. Early, because a burst of loss is
 // short.
 constexpr int64_t kRepeatAt[Flight::kRepeats] = {1, 3};
-// The longest round trip that a join or a user's probe allows for. A join through a hint must still
-// get its rejection within Hints::kAttemptBudget.
+// The longest round trip that a join or `muster doctor` allows for. A join through a hint must
+// still get its rejection within Hints::kAttemptBudget.
 constexpr Duration kRoundTripMax = Duration::Seconds(1);
 
-// The shortest time after which a probe may fail. If a join or a user's probe fails, Muster reports
-// a blocked port, so these cannot assume that the target is as near as the other members.
+// The shortest time after which a probe may fail. If a join or the test of one transport fails,
+// Muster reports a blocked port, so these cannot assume that the target is as near as the others.
 Duration LeastWait(const Flight& flight) {
-  const bool is_reported = flight.kind == ProbeKind::kUser || flight.kind == ProbeKind::kJoiner;
+  const bool tests_transport =
+      flight.kind == ProbeKind::kUser && (flight.direct_only || flight.needs_stream);
+  const bool is_reported = tests_transport || flight.kind == ProbeKind::kJoiner;
   if (!is_reported || flight.stream_refused) return Duration::Zero();
   return flight.needs_stream ? kRoundTripMax * kTripsOfStream : kRoundTripMax;
 }
