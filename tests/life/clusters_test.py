@@ -4,6 +4,7 @@ import glob
 import json
 import os
 import re
+import shutil
 
 from programs_test import write
 from rack import RackTest
@@ -138,6 +139,17 @@ class ClustersTest(RackTest):
         staging[0].succeeds("restart")
         stays(lambda: values(prod[0]), wanted, 2)
         assert prod[0].get("/v1/status")["findings"] == []
+
+    def test_an_outdated_archive_does_not_return_with_the_old_name(self):
+        [host] = self.form("old", 1)
+        host.stop()
+        shutil.copy(f"{host.data}/events.db", f"{host.data}/events-of-old.db")
+        host.start()
+        host.succeeds("send config later --key db --retain")
+        rename(host, "new")
+        rename(host, "old")
+        until(lambda: values(host), {"db": "later", "old": "old"})
+        assert os.path.exists(f"{host.data}/events-of-old.db.1")
 
     def test_the_old_name_or_one_command_brings_the_data_back(self):
         (prod,), (host,) = self.form("prod", 1), self.form("staging", 1)

@@ -92,6 +92,13 @@ void ClusterBinding::NoteChange() {
   }
   if (note_.cluster != former || !note_.since.empty()) return;
   note_.since = model::FormatTime(runtime::UnixMicrosNow());
+  // An archive of the cluster that we leave is older than the data in use. It must not replace that
+  // data if the host returns to this name.
+  if (note_.restore != former) {
+    if (const auto moved = shelf_.MakeRoom(former); !moved.ok()) {
+      news_ = absl::StrCat("cannot rename an outdated archive: ", Error::Of(moved.status()).Line());
+    }
+  }
   if (former_peers_.cluster() != former) return;
   bool has_live_peer = false;
   for (const wire::Update& mate : former_peers_.members()) {

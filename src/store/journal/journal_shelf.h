@@ -22,10 +22,10 @@ class JournalShelf {
   absl::Status Exchange(const std::string& cluster, const std::string& wanted) const;
   // Like SetAside(), but events.db stays in use.
   absl::Status AddCopy(const std::string& cluster) const;
-
- private:
   // Gives an earlier journal of this cluster a number, and returns where it is now.
   absl::StatusOr<std::string> MakeRoom(const std::string& cluster) const;
+
+ private:
   // Returns where an earlier journal of this cluster is now.
   absl::StatusOr<std::string> Shelve(const std::string& cluster) const;
 
