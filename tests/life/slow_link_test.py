@@ -1,6 +1,7 @@
 """High latency must not be reported as a blocked port."""
 
 from rack import RackTest
+from rack import with_tolerance
 from tests.harness import timing
 
 
@@ -19,7 +20,7 @@ class SlowLinkTest(RackTest):
             for host in far, first:
                 self.assertRegex(host.muster("doctor"), "^0 .*udp ok .*tcp ok ")
 
-    @timing.test(limit=0.15)
+    @with_tolerance()
     def test_ping_reports_a_silent_member_within_a_short_timeout(self) -> None:
         first, second = self.rack.start(2)
         second.drop("iif eth0")
