@@ -1,7 +1,6 @@
 """High latency must not be reported as a blocked port."""
 
 from rack import RackTest
-from rack import with_tolerance
 from tests.harness import timing
 
 
@@ -19,9 +18,3 @@ class SlowLinkTest(RackTest):
             far.says("reachability", 0)
             for host in far, first:
                 self.assertRegex(host.muster("doctor"), "^0 .*udp ok .*tcp ok ")
-
-    @with_tolerance()
-    def test_ping_reports_a_silent_member_within_a_short_timeout(self) -> None:
-        first, second = self.rack.start(2)
-        second.drop("iif eth0")
-        self.assertRegex(first.muster("ping n2 --timeout 1s"), "^3 ")

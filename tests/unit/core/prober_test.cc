@@ -363,6 +363,18 @@ TEST_F(ProberTest, AStallOfTheHostEndsAllProbesButThoseThatSomebodyWaitsFor) {
 
 // ---- Commands and questions ----
 
+TEST_F(ProberTest, OnlyTheTestOfOneTransportAllowsForASlowLink) {
+  const auto time_to_fail = [this](Paths paths) {
+    Pass(Duration::Millis(1));
+    const TimePoint begin = h_.turn.now;
+    Probe({.kind = ProbeKind::kUser, .paths = paths, .request = 7});
+    while (h_.Events(EventType::kPingDone).empty()) Step();
+    return h_.turn.now - begin;
+  };
+  EXPECT_EQ(time_to_fail(Paths::kDirect), Duration::Seconds(1));
+  EXPECT_LT(time_to_fail(Prober::Order().paths), Duration::Seconds(1));
+}
+
 TEST_F(ProberTest, AUserLearnsTheRoundTripOrThatThereWasNoAnswer) {
   const uint32_t ping = Probe({.kind = ProbeKind::kUser, .request = 7});
   h_.turn.now += Duration::Millis(3);
