@@ -8,9 +8,10 @@ import Ajv from 'ajv/dist/2020.js';
 // The agent closes an idle connection, which a late request could otherwise reuse.
 const CLOSE = { Connection: 'close' };
 
-// These belong to HTTP or to browsers, not to the API.
+// These belong to HTTP, browsers or proxies, not to the API.
 const COMMON_HEADERS = ['cache-control', 'connection', 'content-length', 'content-security-policy',
-  'content-type', 'date', 'keep-alive', 'transfer-encoding', 'x-content-type-options'];
+  'content-type', 'date', 'keep-alive', 'transfer-encoding', 'x-accel-buffering',
+  'x-content-type-options'];
 const STREAMS = ['application/jsonl', 'text/event-stream'];
 
 const ajv = new Ajv({ strict: true, allowUnionTypes: true, validateFormats: false });
