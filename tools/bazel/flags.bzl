@@ -47,16 +47,16 @@ def _below(parent, names):
     return ["%s/%s/" % (parent, name) for name in names.split(" ")]
 
 # These parts of the library run seldom, or wait for the system. Its size has a limit.
-_SMALL = (_below("src", "embed model store/disk") + _below("src/core", "asking joining self") +
-          _below("src/member", "address common keys queries standing") +
-          _below("src/runtime", "checks programs"))
+_SMALL = (_below("src", "embed member model store/disk") +
+          _below("src/core", "asking joining self") + _below("src/runtime", "checks programs"))
 
 # These parts of the program format text, run once, or wait for another process. They compile much
 # faster at -Og. link_order.bzl keeps their code out of the other folders.
 _COLD = _below("src", "agent api cli on_demand sim/report sim/run store/datastore store/sqlite")
 
 # The exceptions below those folders: they work for each event, member, query or request.
-_HOT = _below("src", "agent/dns agent/events api/context api/http api/offer api/requests")
+_HOT = (_below("src", "agent/dns agent/events api/context api/http api/offer api/requests") +
+        _below("src/member", "model services"))
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these
 # folders, that also holds for their helpers.
