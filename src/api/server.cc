@@ -128,15 +128,13 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
   if (options_.http.is_set()) sockets.http = listeners_[1]->StopAccepting();
   if (read_listener_) sockets.read_socket = listeners_.back()->StopAccepting();
   service_->context().held.End();
-  const auto close = [this, sockets, done = std::move(done)] {
+  service_->context().After(kLastRequests, [this, sockets, done = std::move(done)] {
+    // After a stall of the process, this timer runs before the loop has read the sockets.
+    for (const auto& listener : listeners_) listener->Run();
     unix_listener_->KeepFile();
     if (read_listener_) read_listener_->KeepFile();
     Close([sockets, done] { done(sockets); });
-  };
-  // After a stall of the process, timers run before the sockets are read. A second timer always
-  // runs in a later turn of the loop, so every request that has arrived gets its response.
-  service_->context().After(
-      kLastRequests, [this, close] { service_->context().After(Duration::Millis(1), close); });
+  });
 }
 
 std::string Server::warning() const {
