@@ -19,8 +19,16 @@
 namespace muster::api {
 namespace {
 
-// A client that was accepted just before a hand-over sends its request within this time.
-constexpr Duration kLastRequests = Duration::Millis(50);
+// A client that was accepted just before a hand-over sends its request within so many ticks. A
+// stall of this process counts as only one tick, so the loop always gets the turns to answer it.
+constexpr int kLastRequestTicks = 10;
+constexpr Duration kLastRequestTick = Duration::Millis(5);
+
+void AfterTicks(Context& context, int ticks, const std::function<void()>& action) {
+  if (ticks == 0) return action();
+  context.After(kLastRequestTick,
+                [&context, ticks, action] { AfterTicks(context, ticks - 1, action); });
+}
 
 }  // namespace
 
@@ -128,9 +136,7 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
   if (options_.http.is_set()) sockets.http = listeners_[1]->StopAccepting();
   if (read_listener_) sockets.read_socket = listeners_.back()->StopAccepting();
   service_->context().held.End();
-  service_->context().After(kLastRequests, [this, sockets, done = std::move(done)] {
-    // After a stall of the process, this timer runs before the loop has read the sockets.
-    for (const auto& listener : listeners_) listener->Run();
+  AfterTicks(service_->context(), kLastRequestTicks, [this, sockets, done = std::move(done)] {
     unix_listener_->KeepFile();
     if (read_listener_) read_listener_->KeepFile();
     Close([sockets, done] { done(sockets); });

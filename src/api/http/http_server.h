@@ -46,8 +46,6 @@ class HttpServer {
   // may be large. It can also refuse the request.
   using LargeBodyCheck = std::function<bool(const Request& request, std::optional<Reply>* refusal)>;
   void CheckLargeBodies(LargeBodyCheck check) { may_be_large_ = std::move(check); }
-  // Serves the connections that are ready, without waiting for the loop to notice them.
-  void Run();
   // Gives the listening socket back. New clients wait in its queue.
   int StopAccepting();
   // Stops listening, answers waiting requests with 503, and ends streams. Answers that are being
@@ -63,6 +61,7 @@ class HttpServer {
   HttpServer(uv_loop_t* loop, const Limits* limits, LongPlaces* places, Handler handler,
              std::shared_ptr<const Certificate> certificate);
   absl::Status Begin(int listen_fd);
+  void Run();
   void Kick();
   bool IsDeaf() const;
   void Rouse();
