@@ -72,8 +72,10 @@ class BurstsTest(RackTest):
         assert said.startswith("4 ") and "not confirmed by: n2" in said, (said, seen())
         assert seen() == []
         reader.drop()
-        sender.succeeds("send note last --key k --retain --wait all")
-        assert [each["payload"] for each in reader.get("/v1/retained")["events"]] == ["last"]
+        # With the same key, it would replace "short" for a reader that has not read that yet.
+        sender.succeeds("send note last --key other --retain --wait all")
+        retained = reader.get("/v1/retained")["events"]
+        assert {each["payload"] for each in retained} == {"short", "last"}, retained
         until(seen, ["long", "short", "last"])
 
     def test_a_line_leaves_before_the_input_has_ended(self):
