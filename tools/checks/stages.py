@@ -73,7 +73,7 @@ STAGES = {
         ["//...", *_without(WAITING + SWEEPS + BENCHMARKS + FUZZERS)], BESIDE_COMPILERS,
         optional=WITH_RAPIDCHECK), (needs.GOOGLETEST,)),
     "life": Stage("small clusters, and what happens to their hosts", Scripts(
-        ["tests/life/run"]), HOSTS),
+        ["tests/life/run"]), (*HOSTS, *needs.programs("node"))),
     "e2e": Stage("real agents and datastores", Bazel(
         WAITING, AT_ONCE, as_root=True, optional=WITH_SERVERS),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.NETWORK_TOOLS)),
