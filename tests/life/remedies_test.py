@@ -121,6 +121,16 @@ class RemediesTest(RackTest):
         said = host.muster("restart")
         assert re.match("1 .*exited after the restart.*choose another --name", said), said
 
+    def test_a_restart_with_another_socket_is_not_reported_as_an_exit(self):
+        host = start_with_file(self.rack)
+        moved = f"{self.rack.folder}/moved.sock"
+        configure(host, f'socket = "{moved}"')
+        said = host.muster("restart")
+        assert said.startswith("1 ") and f"API is no longer at unix:{host.socket}" in said, said
+        assert "exited after" not in said and "was killed" not in said, said
+        host.socket = moved
+        host.says("status", 0)
+
     def test_a_restart_into_another_cluster_leaves_the_old_one(self):
         [first] = self.rack.start(1)
         moved, absent = start_with_file(self.rack), start_with_file(self.rack)

@@ -25,10 +25,14 @@ Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::Statu
   if (after.ok() || after.failure().exit != ExitCode::kUnreachable) return after;
   context.clock.Pause(kLookForReturnEvery * 4);
   const bool is_here = context.transport.url().starts_with("unix:");
-  const std::string end = is_here ? DescribeLastEnd(before.data_folder.path) : "";
-  return Failure{errors::kAgentEnded, "the agent exited after the restart",
-                 end.empty() ? "see its log for the reason" : end,
-                 "fix the cause, then start the agent again"};
+  if (const auto exit = is_here ? ReadLastExit(before.data_folder.path) : std::nullopt) {
+    return Failure{errors::kAgentEnded, "the agent exited after the restart", *exit,
+                   "fix the cause, then start the agent again"};
+  }
+  return Failure{errors::kAgentEnded, "cannot reach the agent after the restart",
+                 "either it has exited, or its API is no longer at " + context.transport.url(),
+                 "if you changed 'socket', 'data-dir' or 'http', pass the new address to "
+                 "'muster status --agent'; otherwise, see the agent's log for the reason"};
 }
 
 // The agent quotes the error of the new program within one line. That error matters, so it leads.
@@ -163,7 +167,8 @@ The new binary validates the settings first. If it cannot start, the old binary 
 the exit code is 1. Applications that read events from this agent must reconnect after a restart.
 
 The command waits up to 10 s for the agent to rejoin its cluster, and prints a warning if it does
-not. It does not wait if the 'cluster' setting has changed. If the agent exits, the exit code is 1.
+not. It does not wait if the 'cluster' setting has changed. If the agent exits, or no longer
+listens at the address that this command uses, the exit code is 1.
 )"};
 
 }  // namespace

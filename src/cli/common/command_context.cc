@@ -22,6 +22,7 @@
 namespace muster::cli {
 namespace {
 
+constexpr const char* kHistoryFile = "/history.jsonl";
 // Few events follow the one that tells of the end.
 constexpr off_t kHistoryTailBytes = 65'536;
 constexpr const char* kSeeLog =
@@ -133,25 +134,32 @@ Failure StoppedAfter(Duration timeout) {
   return {errors::kTimedOut, "stopped after " + FormatSpan(timeout), "", ""};
 }
 
-std::string DescribeLastEnd(const std::string& folder) {
-  const std::string path = folder + "/history.jsonl";
+std::optional<std::string> ReadLastExit(const std::string& folder) {
+  const std::string path = folder + kHistoryFile;
   struct stat info {};
-  if (stat(path.c_str(), &info) != 0 && errno != EACCES) return "";
-  std::ifstream history;
-  if (S_ISREG(info.st_mode)) history.open(path);
-  if (!history.is_open()) return std::string("if an agent has exited, ") + kSeeLog;
+  if (stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return std::nullopt;
+  std::ifstream history(path);
   history.seekg(std::max<off_t>(0, info.st_size - kHistoryTailBytes));
   api::EventAnswer last;
   for (std::string line; std::getline(history, line);) {
     const auto event = api::ReadAnswer<api::EventAnswer>(line);
     if (event && (event->type == "self.started" || event->type == "self.stopped")) last = *event;
   }
-  if (last.type != "self.stopped") {
-    return std::string("the last agent process was killed or had a fatal error; ") + kSeeLog;
-  }
+  if (last.type != "self.stopped") return std::nullopt;
   // Agents before 0.10.0 wrote several lines.
   return "the last agent process exited at " + last.time + ": " +
          absl::StrReplaceAll(last.reason.value_or(""), {{"\n", "; "}});
+}
+
+std::string DescribeLastEnd(const std::string& folder) {
+  const std::string path = folder + kHistoryFile;
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0 && errno != EACCES) return "";
+  if (!S_ISREG(info.st_mode) || !std::ifstream(path).is_open()) {
+    return std::string("if an agent has exited, ") + kSeeLog;
+  }
+  return ReadLastExit(folder).value_or(
+      std::string("the last agent process was killed or had a fatal error; ") + kSeeLog);
 }
 
 std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& response,

@@ -127,6 +127,8 @@ struct Context {
 // The end of a command at its --timeout.
 Failure StoppedAfter(Duration timeout);
 
+// The time and reason of the last agent's exit, if its history has them. The text is not escaped.
+std::optional<std::string> ReadLastExit(const std::string& folder);
 // Why the last agent of this data folder ended, by its history; or where that stands. Empty if no
 // agent has run there. The text is not escaped.
 std::string DescribeLastEnd(const std::string& folder);
