@@ -34,6 +34,8 @@ struct UserEvent {
   static constexpr size_t kKeyBytesMax = 128;
   static constexpr size_t kPayloadBytesMax = 64 * 1024;
   static constexpr size_t kValueBytesMax = size_t{1024} * 1024;  // the payload, if it is retained
+  // How long all members remember the removal of a retained value.
+  static constexpr Duration kRemovalKeptFor = Duration::Seconds(7 * 24 * 3600);
 
   static constexpr size_t PayloadBytesMax(bool is_retained) {
     return is_retained ? kValueBytesMax : kPayloadBytesMax;

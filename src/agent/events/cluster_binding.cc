@@ -25,8 +25,6 @@ constexpr int64_t kTickMs = 1000;
 // The time spent waiting is saved so often within `forget-after`.
 constexpr int64_t kSavesPerWait = 16;
 
-// Must equal kMemory in src/core/events/messages.h, which is private to the core.
-constexpr Duration kRemovalMemory = Duration::Seconds(7 * 24 * 3600);
 constexpr char kLongDowntime[] = "by its clock, this agent was stopped for more than 7 days";
 
 std::string RestoreCommand(const std::string& cluster) {
@@ -145,7 +143,7 @@ core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
   start.confinement = &confinement_;
   // The operator wants these values, however old the archive is.
   if (is_restore_ordered_ && note_.restore.empty() && !start.retained.empty()) {
-    start.away = std::min(start.away, kRemovalMemory);
+    start.away = std::min(start.away, UserEvent::kRemovalKeptFor);
   }
   NoteOldValues(start);
   if (note_.cluster == cluster_) return start;
@@ -460,7 +458,7 @@ void ClusterBinding::ReviewWhenFetched(const ownership::Archive& archive, const 
 // ---- After a long downtime ----
 
 void ClusterBinding::NoteOldValues(const core::events::Start& start) {
-  if (start.away <= kRemovalMemory) return;
+  if (start.away <= UserEvent::kRemovalKeptFor) return;
   for (const UserEventRef& value : start.retained) {
     if (!value->is_removal()) old_values_[{value->name, value->key}] = value;
   }

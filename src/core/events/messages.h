@@ -35,7 +35,7 @@ inline constexpr size_t kMarksMax = 24;  // in one datagram
 inline constexpr size_t kSums = 64;
 // Silent senders and removed keys are forgotten after a week. What is older is not taken from other
 // members any more.
-inline constexpr Duration kMemory = Duration::Seconds(7 * 24 * 3600);
+inline constexpr Duration kMemory = UserEvent::kRemovalKeptFor;
 
 // The members whose ids begin with a number from `first` to `last` (HostId::hi).
 struct Range {

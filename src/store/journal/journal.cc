@@ -26,9 +26,6 @@ constexpr std::string_view kLifeSign = "t";
 constexpr char kLargeValue = 'l';
 constexpr std::string_view kOwnLifeSign = "u";
 
-// The core forgets a removal after this time.
-constexpr Duration kRemovalsKeptFor = Duration::Seconds(7 * 24 * 3600);
-
 // A checkpoint syncs the file, so it is the only slow part of a batch. This makes it rare: the log
 // grows to 4 MiB.
 constexpr char kSettings[] = "PRAGMA wal_autocheckpoint=1000;PRAGMA journal_size_limit=4194304";
@@ -134,7 +131,8 @@ absl::StatusOr<Journal::Contents> Journal::LoadLate(const JournalTime& now, cons
   Error cause = Error::Of(unusable_);
   MUSTER_ASSIGN_OR_RETURN(Contents contents, Load(now));
   // A new sign of life would make the next run trust these values.
-  const bool is_outdated = contents.away > kRemovalsKeptFor && !contents.state.retained.empty();
+  const bool is_outdated =
+      contents.away > UserEvent::kRemovalKeptFor && !contents.state.retained.empty();
   if (!is_outdated && contents.newest <= start) return contents;
   Close();
   needs_restart_ = true;
@@ -216,8 +214,9 @@ absl::Status Journal::ReadState(const JournalTime& now, JournalBatch* state,
           }
         }
       });
-  const bool may_be_removed = life_sign != own_life_sign &&
-                              TimeOf(own_life_sign, clock_) < now.monotonic - kRemovalsKeptFor;
+  const bool may_be_removed =
+      life_sign != own_life_sign &&
+      TimeOf(own_life_sign, clock_) < now.monotonic - UserEvent::kRemovalKeptFor;
   DropOutdated(may_be_removed, &state->retained, forgotten);
   return status;
 }
