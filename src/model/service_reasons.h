@@ -6,6 +6,8 @@ namespace muster::model {
 inline constexpr char kMemberFailed[] = "the member failed";
 inline constexpr char kMemberAway[] = "the member is away";
 inline constexpr char kMemberLeft[] = "the member left";
+// Why a service is down before its first health check.
+inline constexpr char kUnchecked[] = "not checked yet";
 // Why a service is down that was taken from the list.
 inline constexpr char kServiceRemoved[] = "it was removed";
 

@@ -9,6 +9,7 @@
 
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
+#include "src/model/service_reasons.h"
 
 namespace muster::cli {
 namespace {
@@ -329,7 +330,7 @@ void Finder::TakeService(EventAnswer event) {
   event.member->name.insert(0, program);
   const std::string reason = event.reason.value_or("");
   // Its agent has started again. The result of the first health check follows.
-  if (event.from == "down" && reason == "not checked yet") return;
+  if (event.from == "down" && reason == model::kUnchecked) return;
   if (event.type == "service.up") {
     Return(event);
   } else if (event.type == "service.draining") {

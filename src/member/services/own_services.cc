@@ -15,6 +15,7 @@
 #include "src/model/error_codes.h"
 #include "src/model/json.h"
 #include "src/model/service_fields.h"
+#include "src/model/service_reasons.h"
 #include "src/runtime/checks/check_cause.h"
 #include "src/runtime/checks/check_command.h"
 #include "src/runtime/checks/error_codes.h"
@@ -26,10 +27,10 @@
 namespace muster::member {
 namespace {
 
+using model::kUnchecked;
 using model::ServiceStatus;
 
 constexpr std::array<const char*, 3> kOwnerNames = {"config", "api", "program"};  // by Owner
-constexpr char kUnchecked[] = "not checked yet";
 constexpr char kGone[] = "the program is gone";
 
 // The position of a name in its list; its size if it is not there.
