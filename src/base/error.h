@@ -8,7 +8,7 @@
 namespace muster {
 
 // Names a cause. Programs read the name as `cause`, so it never changes. Each one has a row in
-// src/manual/trouble.md. A layer declares its codes in its error_codes.h.
+// src/manual/errors.md. A layer declares its codes in its error_codes.h.
 struct ErrorCode {
   std::string_view name;
   absl::StatusCode kind;  // decides the HTTP status and the exit code

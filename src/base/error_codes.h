@@ -2,7 +2,7 @@
 
 #include "src/base/error.h"
 
-// The causes that several layers know. src/manual/trouble.md explains each one.
+// The causes that several layers know. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

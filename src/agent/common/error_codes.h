@@ -3,7 +3,7 @@
 #include "src/base/error_codes.h"
 #include "src/member/common/error_codes.h"  // IWYU pragma: export
 
-// The causes that only the agent knows. src/manual/trouble.md explains each one.
+// The causes that only the agent knows. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

@@ -3,7 +3,7 @@
 #include "src/base/error_codes.h"
 #include "src/model/error_codes.h"  // IWYU pragma: export
 
-// The causes that the API and its client know. src/manual/trouble.md explains each one.
+// The causes that the API and its client know. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes that only a member inside another program knows. src/manual/trouble.md explains each.
+// The causes that only a member inside another program knows. src/manual/errors.md explains each.
 
 namespace muster::errors {
 

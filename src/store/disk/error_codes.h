@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes of errors with the agent's own files. src/manual/trouble.md explains each one.
+// The causes of errors with the agent's own files. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 
