@@ -18,13 +18,3 @@ class SlowLinkTest(RackTest):
             far.says("reachability", 0)
             for host in far, first:
                 self.assertRegex(host.muster("doctor"), "^0 .*udp ok .*tcp ok ")
-
-    @timing.test(limit=0.15)
-    def test_a_short_timeout_still_gets_the_diagnosis_of_a_blocked_port(self) -> None:
-        first, second = self.rack.start(2, "--tolerance=30s")
-        self.assertRegex(first.muster("doctor --timeout 2s"), "^0 .*udp ok .*tcp ok ")
-        for blocked, other in ("udp", "tcp"), ("tcp", "udp"):
-            second.drop(f"{blocked} dport 7946")
-            said = first.muster("doctor --timeout 2s")
-            self.assertRegex(said, f"^3 .*{blocked} wrong no response from n2; note: the timeout")
-            self.assertNotIn(f"{other} wrong no response", said)

@@ -86,10 +86,6 @@ absl::Status Call::ReadTimeout() {
   return absl::OkStatus();
 }
 
-Duration Call::time_left() const {
-  return hold_until_.is_never() ? Duration::Max() : hold_until_ - context_.backend.now();
-}
-
 void Call::Queue(Step step) {
   context_.slices.Add(exchange_, [run = Later(std::move(step))]() mutable {
     run();

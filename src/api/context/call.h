@@ -148,8 +148,6 @@ class Call : public std::enable_shared_from_this<Call> {
   }
   // Reads the header Muster-Timeout. QueueRead() then leaves time for the answer to arrive.
   absl::Status ReadTimeout();
-  // Until the response must leave to meet that timeout. Duration::Max() without the header.
-  Duration time_left() const;
   // Adds this text to the Muster-Warning header of the response.
   void AddWarning(std::string text);
   // Runs `step` once, in the queue of all requests.

@@ -315,15 +315,6 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
   return Wrong(absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; also "));
 }
 
-CheckAnswer NoteShortWait(const Checkup& checkup, CheckAnswer check) {
-  if (checkup.short_wait && check.result != "ok") {
-    absl::StrAppend(&check.finding, "; note: the timeout left only ",
-                    FormatDuration(Duration::Millis(checkup.short_wait->millis())),
-                    " for this test, which may be too short for a slow or lossy link");
-  }
-  return check;
-}
-
 CheckAnswer CheckAddress(const Patient& subject) {
   const Address& address = subject.status.address;
   const std::vector<Address>& own = subject.checkup.own_addresses;
@@ -570,10 +561,8 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
   const StatusView status = backend.status();
   const Patient subject{backend,     checkup,         status,
                         certificate, backend.Judge(), FindLostZones(backend, status)};
-  const CheckAnswer udp =
-      NoteShortWait(checkup, CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp));
-  CheckAnswer tcp =
-      NoteShortWait(checkup, CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp));
+  const CheckAnswer udp = CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp);
+  CheckAnswer tcp = CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp);
   // If the same links fail over both transports, that is one problem with one remedy.
   if (tcp.result == "wrong" && subject.DoTransportsAgree()) tcp.symptom = true;
   const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
@@ -657,11 +646,10 @@ Outcome ExamineHost(Context& context, Call& call) {
     if (backend.encryption_state().mode == "off" || backend.size() > kAskedForKeysMax) {
       return take_keys(ClusterKeys::Result());
     }
-    const Duration patience = std::clamp(call.time_left(), kKeysPatience / 4, kKeysPatience);
-    backend.cluster_keys()->Run({.key = "", .patience = patience}, call.Later(take_keys));
+    backend.cluster_keys()->Run({.key = "", .patience = kKeysPatience}, call.Later(take_keys));
     return Outcome(kLater);
   };
-  context.backend.inquiries()->Examine(call.time_left(), call.Later(take_checkup));
+  context.backend.inquiries()->Examine(call.Later(take_checkup));
   if (dns != nullptr) dns->Examine(fill(&Results::of_dns));
   if (context.on_examine) context.on_examine(fill(&Results::of_agent));
   return kLater;

@@ -87,8 +87,7 @@ problem, and so does the loss of a zone. The most likely cause is listed first, 
 result from it are marked as symptoms.
 
 The probes allow for a round-trip time of up to 1 s. A slower link looks like a blocked port, so
-compare the result with 'muster ping NAME'. If a member does not respond, the probes take up to 5 s.
-A --timeout below 6s ends them early, and the finding says so.
+compare the result with 'muster ping NAME'.
 
 If the agent runs with --dns, it also looks up this host's name, both on its own DNS port and
 through the system resolver. If the system resolver cannot resolve the name, the suggested fix

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -50,7 +49,6 @@ class Inquiries {
   struct Checkup {
     absl::Status status;  // an error: no member was asked
     std::vector<Peer> peers;
-    std::optional<Duration> short_wait;  // for the peers, if they got less than the usual time
     std::vector<Address> own_addresses;  // of this host, without ports
     bool is_link_down = false;           // of the interface that has the advertised address
     uint64_t descriptors = 0;            // open in this process
@@ -61,8 +59,7 @@ class Inquiries {
     uint64_t neighbours = 0;      // members on the link of the advertised address
     uint64_t neighbours_max = 0;  // that the kernel keeps; 0: unknown
   };
-  // A peer that has not responded within `time_left` counts as unresponsive.
-  virtual void Examine(Duration time_left, std::function<void(const Checkup&)> done) = 0;
+  virtual void Examine(std::function<void(const Checkup&)> done) = 0;
 };
 
 }  // namespace muster::model

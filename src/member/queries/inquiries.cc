@@ -56,8 +56,6 @@ void CountNeighbours(const core::Node& node, const InterfaceAddress& own,
 }
 // The asked member needs up to three time-outs of a probe.
 constexpr Duration kReachPatience = Duration::Seconds(5);
-// With less time, even healthy members would look unresponsive.
-constexpr Duration kReachPatienceMin = Duration::Millis(750);
 constexpr size_t kPeersAsked = 5;
 constexpr int kTries = 3;
 
@@ -101,11 +99,6 @@ Inquiries::Inquiries(Questions* questions, runtime::Driver* driver, std::string 
       driver_(driver),
       data_dir_(std::move(data_dir)),
       disk_(driver->loop(), static_cast<uint64_t>(kReachPatience.millis())) {}
-
-void Inquiries::Close() {
-  disk_.Close();
-  deadlines_.clear();
-}
 
 // ---- Questions of this agent ----
 
@@ -180,7 +173,7 @@ PathPing Inquiries::ping() const {
   };
 }
 
-void Inquiries::Examine(Duration time_left, std::function<void(const Checkup&)> done) {
+void Inquiries::Examine(std::function<void(const Checkup&)> done) {
   const auto examination = std::make_shared<Examination>();
   // The last part can end within this call, or within a callback of the driver.
   examination->done = [questions = questions_, done = std::move(done)](const Checkup& result) {
@@ -201,27 +194,14 @@ void Inquiries::Examine(Duration time_left, std::function<void(const Checkup&)> 
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) result.descriptors_max = limit.rlim_cur;
   result.descriptors = CountDescriptors();
   ReadDisk(examination);
-  if (!peers.empty()) TestPeers(peers, time_left, examination);
-}
-
-void Inquiries::TestPeers(const std::vector<HostId>& peers, Duration time_left,
-                          const std::shared_ptr<Examination>& examination) {
-  std::vector<std::function<void()>> ends;
+  if (peers.empty()) return;
   for (const HostId& id : peers) {
-    ends.push_back(TryPaths(ping(), id, [examination, id](const PathsFound& found) {
+    TryPaths(ping(), id, [examination, id](const PathsFound& found) {
       examination->Of(id).gets_udp = found.has_udp;
       examination->Of(id).gets_tcp = found.has_tcp;
-    }));
-  }
-  const Duration wait = std::clamp(time_left, kReachPatienceMin, kReachPatience);
-  if (wait < kReachPatience) {
-    examination->result.short_wait = wait;
-    deadlines_.remove_if([](const runtime::Timer& timer) { return !timer.is_active(); });
-    deadlines_.emplace_back(driver_->loop()).Start(static_cast<uint64_t>(wait.millis()), [ends] {
-      for (const auto& end : ends) end();
     });
   }
-  Ask(&peers, {}, wait, [examination](const Questions::Answers& answers) {
+  Ask(&peers, {}, kReachPatience, [examination](const Questions::Answers& answers) {
     examination->result.status = answers.status;
     for (const Questions::Answer& answer : answers.all) {
       const auto read = ParseReachAnswer(answer.text);
@@ -267,31 +247,19 @@ bool Inquiries::OnQuestion(const core::AskReport& report) {
   return true;
 }
 
-std::function<void()> TryPaths(const PathPing& ping, const HostId& id,
-                               std::function<void(const PathsFound&)> done) {
-  struct Progress {
-    std::function<void(const PathsFound&)> done;
-    PathsFound found = {};
-    int open = 1 + kTries;
-  };
+void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done) {
   // Owned by the pings that are under way.
-  const auto progress = std::make_shared<Progress>();
-  progress->done = std::move(done);
-  const auto end = [weak = std::weak_ptr(progress)] {
-    const std::shared_ptr<Progress> held = weak.lock();
-    if (held && held->done) std::exchange(held->done, nullptr)(held->found);
-  };
+  const auto found = std::make_shared<PathsFound>();
+  const auto open = std::make_shared<int>(1 + kTries);
   const auto start = [&](core::PingPath path, int tries) {
     TryPath(ping, id, path, tries, [=](bool is_answered) {
-      PathsFound& found = progress->found;
-      (path == core::PingPath::kStream ? found.has_tcp : found.has_udp) |= is_answered;
-      if (--progress->open == 0) end();
+      (path == core::PingPath::kStream ? found->has_tcp : found->has_udp) |= is_answered;
+      if (--*open == 0) done(*found);
     });
   };
   start(core::PingPath::kDatagram, kTries);
   // In parallel, because consecutive pings over TCP would take longer than kReachPatience.
   for (int i = 0; i < kTries; ++i) start(core::PingPath::kStream, 1);
-  return end;
 }
 
 }  // namespace muster::member

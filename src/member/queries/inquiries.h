@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,7 +15,6 @@
 #include "src/member/queries/questions.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/errands.h"
-#include "src/runtime/loop/timer.h"
 
 namespace muster::member {
 
@@ -27,12 +25,10 @@ struct PathsFound {
 };
 
 // Pings a member over UDP alone and over TCP alone, at the same time. A single packet can get lost,
-// so a path fails only after three pings. `done` can run within the call. The returned function
-// runs `done` early, with the results so far.
+// so a path fails only after three pings. `done` can run within the call.
 using PathPing = std::function<absl::Status(const HostId& id, core::PingPath path,
                                             std::function<void(bool is_answered)> done)>;
-std::function<void()> TryPaths(const PathPing& ping, const HostId& id,
-                               std::function<void(const PathsFound&)> done);
+void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done);
 
 // Asks other members why one of them failed, and whether they reach this host. Also answers them.
 class Inquiries : public model::Inquiries {
@@ -40,8 +36,8 @@ class Inquiries : public model::Inquiries {
   // `questions` and `driver` outlive all calls.
   Inquiries(Questions* questions, runtime::Driver* driver, std::string data_dir);
 
-  // Stops waiting for the disk and for deadlines. The loop must turn once more.
-  void Close();
+  // Stops waiting for the disk. The loop must turn once more.
+  void Close() { disk_.Close(); }
 
   // A question of another member. False: it is another kind of question.
   bool OnQuestion(const core::AskReport& report);
@@ -49,7 +45,7 @@ class Inquiries : public model::Inquiries {
   // ---- model::Inquiries ----
   void CollectEvidence(const HostId& subject,
                        std::function<void(const Testimonies&)> done) override;
-  void Examine(Duration time_left, std::function<void(const Checkup&)> done) override;
+  void Examine(std::function<void(const Checkup&)> done) override;
 
  private:
   struct Examination;
@@ -58,16 +54,13 @@ class Inquiries : public model::Inquiries {
   void Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Duration patience,
            Questions::Done done);
   void ReadDisk(const std::shared_ptr<Examination>& examination);
-  void TestPeers(const std::vector<HostId>& peers, Duration time_left,
-                 const std::shared_ptr<Examination>& examination);
   PathPing ping() const;
   std::vector<HostId> SomePeers() const;
 
   Questions* const questions_;
   runtime::Driver* const driver_;
   const std::string data_dir_;
-  runtime::Errands disk_;                // reads the free space
-  std::list<runtime::Timer> deadlines_;  // of checkups with a short wait
+  runtime::Errands disk_;  // reads the free space
   size_t open_rounds_ = 0;
 };
 

@@ -111,7 +111,7 @@ class FakeInquiries : public Inquiries {
                        std::function<void(const Testimonies&)> done) override {
     questions.emplace_back(subject, std::move(done));
   }
-  void Examine(Duration /*time_left*/, std::function<void(const Checkup&)> done) override {
+  void Examine(std::function<void(const Checkup&)> done) override {
     examinations.push_back(std::move(done));
   }
 
