@@ -32,7 +32,8 @@ Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::Statu
   return Failure{errors::kAgentEnded, "cannot reach the agent after the restart",
                  "either it has exited, or its API is no longer at " + context.transport.url(),
                  "if you changed 'socket', 'data-dir' or 'http', set --agent or MUSTER_AGENT to "
-                 "the new address; otherwise, see the agent's log for the reason"};
+                 "the new address; otherwise, " +
+                     std::string(kSeeLog)};
 }
 
 // The agent quotes the error of the new program within one line. That error matters, so it leads.

@@ -25,8 +25,6 @@ namespace {
 constexpr const char* kHistoryFile = "/history.jsonl";
 // Few events follow the one that tells of the end.
 constexpr off_t kHistoryTailBytes = 65'536;
-constexpr const char* kSeeLog =
-    "see its log for the reason (under systemd: sudo journalctl -u muster)";
 // How late an answer can be before the request times out.
 constexpr Duration kGrace = Duration::Millis(500);
 // Peers can begin to agree without a new version of this agent's view. A long poll would miss that,

@@ -127,6 +127,10 @@ struct Context {
 // The end of a command at its --timeout.
 Failure StoppedAfter(Duration timeout);
 
+// Follows a statement that the agent has exited.
+inline constexpr const char* kSeeLog =
+    "see its log for the reason (under systemd: sudo journalctl -u muster)";
+
 // The time and reason of the last agent's exit, if its history has them. The text is not escaped.
 std::optional<std::string> ReadLastExit(const std::string& folder);
 // Why the last agent of this data folder ended, by its history; or where that stands. Empty if no
