@@ -54,10 +54,10 @@ void CountNeighbours(const core::Node& node, const InterfaceAddress& own,
                                     : "/proc/sys/net/ipv6/neigh/default/gc_thresh3") >>
       result->neighbours_max;
 }
-// The asked member needs up to three time-outs of a probe.
+
+// The asked member must first check its paths to this one.
 constexpr Duration kReachPatience = Duration::Seconds(5);
 constexpr size_t kPeersAsked = 5;
-constexpr int kTries = 3;
 
 uint64_t CountDescriptors() {
   std::error_code error;
@@ -67,16 +67,6 @@ uint64_t CountDescriptors() {
     ++count;
   }
   return count;
-}
-
-// Pings over one path, until the member answers or no tries are left.
-void TryPath(const PathPing& ping, const HostId& id, core::PingPath path, int tries_left,
-             const std::function<void(bool is_answered)>& done) {
-  const absl::Status sent = ping(id, path, [=](bool is_answered) {
-    if (!is_answered && tries_left > 1) return TryPath(ping, id, path, tries_left - 1, done);
-    done(is_answered);
-  });
-  if (!sent.ok()) done(false);
 }
 
 }  // namespace
@@ -99,6 +89,12 @@ Inquiries::Inquiries(Questions* questions, runtime::Driver* driver, std::string 
       driver_(driver),
       data_dir_(std::move(data_dir)),
       disk_(driver->loop(), static_cast<uint64_t>(kReachPatience.millis())) {}
+
+void Inquiries::Close() {
+  is_closed_ = true;
+  timers_.clear();
+  disk_.Close();
+}
 
 // ---- Questions of this agent ----
 
@@ -164,13 +160,22 @@ std::vector<HostId> Inquiries::SomePeers() const {
   return peers;
 }
 
-PathPing Inquiries::ping() const {
-  return [driver = driver_](const HostId& id, core::PingPath path,
-                            std::function<void(bool is_answered)> done) {
-    return driver->Ping(
-        id, [done = std::move(done)](bool is_answered, const auto&...) { done(is_answered); },
+PathCheckTools Inquiries::path_tools() {
+  const auto ping = [this](const HostId& id, core::PingPath path, PathCheckTools::Pinged done) {
+    return driver_->Ping(
+        id,
+        [done = std::move(done)](bool is_answered, Duration rtt, const auto&) {
+          done(is_answered, rtt);
+        },
         path);
   };
+  const auto after = [this](Duration delay, std::function<void()> action) {
+    if (is_closed_) return;
+    timers_.remove_if([](const runtime::Timer& timer) { return !timer.is_active(); });
+    timers_.emplace_back(driver_->loop())
+        .Start(static_cast<uint64_t>(delay.millis()), std::move(action));
+  };
+  return {ping, after};
 }
 
 void Inquiries::Examine(std::function<void(const Checkup&)> done) {
@@ -196,7 +201,7 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
   ReadDisk(examination);
   if (peers.empty()) return;
   for (const HostId& id : peers) {
-    TryPaths(ping(), id, [examination, id](const PathsFound& found) {
+    CheckPaths(path_tools(), id, [examination, id](const PathsFound& found) {
       examination->Of(id).gets_udp = found.has_udp;
       examination->Of(id).gets_tcp = found.has_tcp;
     });
@@ -239,27 +244,12 @@ bool Inquiries::OnQuestion(const core::AskReport& report) {
       return questions_->SendAnswer(
           question, EvidenceText(driver_->node().evidence(), inquiry->subject, driver_->now()));
     }
-    TryPaths(ping(), from, [this, question](const PathsFound& found) {
+    CheckPaths(path_tools(), from, [this, question](const PathsFound& found) {
       const ReachAnswer answer{found.has_udp, found.has_tcp, runtime::UnixMicrosNow()};
       questions_->SendAnswer(question, ToText(answer));
     });
   });
   return true;
-}
-
-void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done) {
-  // Owned by the pings that are under way.
-  const auto found = std::make_shared<PathsFound>();
-  const auto open = std::make_shared<int>(1 + kTries);
-  const auto start = [&](core::PingPath path, int tries) {
-    TryPath(ping, id, path, tries, [=](bool is_answered) {
-      (path == core::PingPath::kStream ? found->has_tcp : found->has_udp) |= is_answered;
-      if (--*open == 0) done(*found);
-    });
-  };
-  start(core::PingPath::kDatagram, kTries);
-  // In parallel, because consecutive pings over TCP would take longer than kReachPatience.
-  for (int i = 0; i < kTries; ++i) start(core::PingPath::kStream, 1);
 }
 
 }  // namespace muster::member

@@ -1,13 +1,14 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "src/core/asking/port.h"
-#include "src/member/queries/inquiries.h"
 #include "src/member/queries/inquiry_messages.h"
+#include "src/member/queries/path_check.h"
 
 namespace muster::member {
 namespace {
@@ -93,38 +94,63 @@ TEST(InquiryMessagesTest, Questions) {
   EXPECT_FALSE(ParseReachAnswer("1 2 3"));
 }
 
-TEST(PathTrialTest, APathFailsAfterThreePings) {
-  std::vector<std::pair<PingPath, std::function<void(bool)>>> open;
-  int done = 0;
-  PathsFound found;
-  const PathPing ping = [&open](const HostId&, PingPath path, std::function<void(bool)> ended) {
-    open.emplace_back(path, std::move(ended));
-    return absl::OkStatus();
+// A link in virtual time. Each ping that gets no response fails as late as in the core.
+struct Link {
+  Duration rtt = Duration::Millis(1);
+  int lost_udp = 0;  // the first pings
+  int lost_tcp = 0;
+  bool is_gone = false;
+
+  struct Result {
+    bool has_udp, has_tcp;
+    int64_t ms;
+    bool operator==(const Result&) const = default;
   };
-  TryPaths(ping, kSubject, [&](const PathsFound& result) {
-    ++done;
-    found = result;
-  });
-  int udp = 0, tcp = 0;
-  while (!open.empty()) {
-    const auto [path, ended] = std::exchange(open.back(), {});
-    open.pop_back();
-    ++(path == PingPath::kStream ? tcp : udp);
-    ended(path == PingPath::kStream && tcp == 2);
+  Result Check() {
+    std::multimap<Duration, std::function<void()>> due;
+    Duration now;
+    const auto after = [&](Duration delay, std::function<void()> action) {
+      due.emplace(now + delay, std::move(action));
+    };
+    const auto ping = [&](const HostId&, PingPath path, const PathCheckTools::Pinged& done) {
+      if (is_gone) return absl::NotFoundError("gone");
+      const int trips = path == PingPath::kStream ? 3 : 1;
+      const bool is_answered = (path == PingPath::kStream ? lost_tcp : lost_udp)-- <= 0;
+      after((is_answered ? rtt : Duration::Seconds(1)) * trips,
+            [=, this] { done(is_answered, rtt); });
+      return absl::OkStatus();
+    };
+    std::vector<Result> results;
+    CheckPaths({ping, after}, kSubject, [&](const PathsFound& found) {
+      results.push_back({found.has_udp, found.has_tcp, now.millis()});
+    });
+    while (!due.empty()) {
+      const auto next = due.extract(due.begin());
+      now = next.key();
+      next.mapped()();
+    }
+    EXPECT_EQ(results.size(), 1U);
+    return results.at(0);
   }
-  EXPECT_EQ(udp, 3);
-  EXPECT_EQ(tcp, 3);
-  EXPECT_EQ(done, 1);
-  EXPECT_FALSE(found.has_udp);
-  EXPECT_TRUE(found.has_tcp);
+};
+
+TEST(PathCheckTest, OneResponseOnEachPathEndsTheCheck) {
+  EXPECT_EQ(Link().Check(), (Link::Result{true, true, 3}));
+  EXPECT_EQ((Link{.lost_udp = 2, .lost_tcp = 2}.Check()), (Link::Result{true, true, 401}));
 }
 
-TEST(PathTrialTest, AMemberThatCannotBePingedAnswersNothing) {
-  int done = 0;
-  TryPaths([](const HostId&, PingPath,
-              const std::function<void(bool)>&) { return absl::NotFoundError("gone"); },
-           kSubject, [&done](const PathsFound& found) { done += found.has_udp ? 0 : 1; });
-  EXPECT_EQ(done, 1);
+TEST(PathCheckTest, APathFailsAfterThreePings) {
+  EXPECT_EQ(Link{.lost_udp = 3}.Check(), (Link::Result{false, true, 1400}));
+  EXPECT_EQ((Link{.lost_udp = 3, .lost_tcp = 3}.Check()), (Link::Result{false, false, 3000}));
+}
+
+TEST(PathCheckTest, TheWaitForTcpFollowsTheRoundTripOverUdp) {
+  EXPECT_EQ(Link{.lost_tcp = 3}.Check(), (Link::Result{true, false, 1504}));
+  EXPECT_EQ(Link{.rtt = Duration::Millis(900)}.Check(), (Link::Result{true, true, 2700}));
+}
+
+TEST(PathCheckTest, AMemberThatCannotBePingedAnswersNothing) {
+  EXPECT_EQ(Link{.is_gone = true}.Check(), (Link::Result{false, false, 400}));
 }
 
 }  // namespace
