@@ -47,12 +47,15 @@ class PathCheck : public std::enable_shared_from_this<PathCheck> {
   }
 
   void OnPinged(PingPath over, bool is_answered, Duration rtt) {
-    Path& path = over == PingPath::kStream ? tcp_ : udp_;
+    const bool is_tcp = over == PingPath::kStream;
+    Path& path = is_tcp ? tcp_ : udp_;
+    Path& other = is_tcp ? udp_ : tcp_;
     if (is_answered || ++path.failures == kPings) Decide(path, is_answered);
-    if (!is_answered || tcp_.works.has_value()) return;
-    // The round trip is now known, so TCP need not wait as long as for the slowest link.
-    tools_.after(kTcpPatience + rtt * kTcpRoundTrips,
-                 [self = shared_from_this()] { self->Decide(self->tcp_, false); });
+    if (!is_answered || other.works.has_value()) return;
+    // This response bounds the round trip, so the other path need not wait for the slowest link.
+    // One over TCP has already taken longer than a ping over UDP needs.
+    tools_.after(is_tcp ? kUdpSpacing * kPings : kTcpPatience + rtt * kTcpRoundTrips,
+                 [self = shared_from_this(), &other] { self->Decide(other, false); });
   }
 
   void Decide(Path& path, bool works) {

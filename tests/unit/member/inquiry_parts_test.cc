@@ -140,13 +140,15 @@ TEST(PathCheckTest, OneResponseOnEachPathEndsTheCheck) {
 }
 
 TEST(PathCheckTest, APathFailsAfterThreePings) {
-  EXPECT_EQ(Link{.lost_udp = 3}.Check(), (Link::Result{false, true, 1400}));
+  EXPECT_EQ(Link{.lost_udp = 3}.Check(), (Link::Result{false, true, 603}));
   EXPECT_EQ((Link{.lost_udp = 3, .lost_tcp = 3}.Check()), (Link::Result{false, false, 3000}));
 }
 
-TEST(PathCheckTest, TheWaitForTcpFollowsTheRoundTripOverUdp) {
+TEST(PathCheckTest, TheWaitFollowsTheRoundTripOnTheOtherPath) {
   EXPECT_EQ(Link{.lost_tcp = 3}.Check(), (Link::Result{true, false, 1504}));
   EXPECT_EQ(Link{.rtt = Duration::Millis(900)}.Check(), (Link::Result{true, true, 2700}));
+  EXPECT_EQ((Link{.rtt = Duration::Millis(900), .lost_udp = 2}.Check()),
+            (Link::Result{true, true, 2700}));
 }
 
 TEST(PathCheckTest, AMemberThatCannotBePingedAnswersNothing) {
