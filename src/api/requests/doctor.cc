@@ -183,20 +183,28 @@ std::string DescribeOffsets(const std::vector<Duration>& offsets, const char* di
                       Members(offsets.size()), " (", List(std::move(names)), ")");
 }
 
+// False if a delayed response could explain the difference between the clocks.
+bool IsClockKnown(const Peer& peer) {
+  return peer.has_answered &&
+         (peer.clock_lead >= -kClocksApart || peer.clock_lead + peer.clock_error < -kClocksApart);
+}
+
 // Fails if no member agrees with this host, or if most members differ from it in one direction.
 CheckAnswer CheckClock(const Patient& subject) {
-  const auto tested =
-      static_cast<size_t>(std::ranges::count(subject.checkup.peers, true, &Peer::has_answered));
-  if (tested == 0) return Skipped("no other member reported its time");
+  const std::vector<Peer>& peers = subject.checkup.peers;
+  if (std::ranges::none_of(peers, &Peer::has_answered))
+    return Skipped("no other member reported its time");
+  const auto tested = static_cast<size_t>(std::ranges::count_if(peers, IsClockKnown));
+  if (tested == 0) return Skipped("the other members responded too slowly to compare the clocks");
   size_t agreeing = tested;
   bool is_outvoted = false;
   std::vector<std::string> differences;
   for (const bool is_behind : {true, false}) {
     std::vector<Duration> offsets;
     std::vector<std::string> names;
-    for (const Peer& peer : subject.checkup.peers) {
+    for (const Peer& peer : peers) {
       const Duration offset = is_behind ? peer.clock_lead : -peer.clock_lead;
-      if (!peer.has_answered || offset <= kClocksApart) continue;
+      if (!IsClockKnown(peer) || offset <= kClocksApart) continue;
       offsets.push_back(offset);
       names.push_back(subject.NameOf(peer.id));
     }

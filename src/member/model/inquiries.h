@@ -45,6 +45,8 @@ class Inquiries {
     bool reaches_udp = false;   // this agent answered its probe over UDP alone
     bool reaches_tcp = false;
     Duration clock_lead = Duration();  // of its wall clock over ours; negative: it is behind
+    // Its response was on the way for up to this time, so the true lead can be that much larger.
+    Duration clock_error = Duration();
   };
   struct Checkup {
     absl::Status status;  // an error: no member was asked

@@ -206,7 +206,8 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
       examination->Of(id).gets_tcp = found.has_tcp;
     });
   }
-  Ask(&peers, {}, kReachPatience, [examination](const Questions::Answers& answers) {
+  const TimePoint asked = runtime::MonotonicNow();
+  Ask(&peers, {}, kReachPatience, [examination, asked](const Questions::Answers& answers) {
     examination->result.status = answers.status;
     for (const Questions::Answer& answer : answers.all) {
       const auto read = ParseReachAnswer(answer.text);
@@ -216,6 +217,7 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
       peer.reaches_udp = read->has_udp;
       peer.reaches_tcp = read->has_tcp;
       peer.clock_lead = Duration::Micros(read->unix_us - answer.unix_us);
+      peer.clock_error = answer.at - asked;
     }
   });
 }
