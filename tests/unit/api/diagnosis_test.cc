@@ -179,6 +179,18 @@ TEST_F(DiagnosisTest, Clock) {
   ExpectWrong("clock", "ahead of", "chrony");
 }
 
+TEST_F(DiagnosisTest, ADelayedResponseIsNoClockOffset) {
+  for (auto& peer : checkup_.peers) {
+    peer.clock_lead = -Duration::Seconds(3);
+    peer.clock_error = Duration::Seconds(3);
+  }
+  EXPECT_EQ(Of("clock").result, "skipped");
+  checkup_.peers[0].clock_lead = Duration::Zero();
+  EXPECT_EQ(Of("clock").finding, "this host's clock is within 500ms of the clocks of 1 member");
+  checkup_.peers[0].clock_lead = -Duration::Seconds(4);
+  ExpectWrong("clock", "4.000s ahead of the clocks of 1 member", "chrony");
+}
+
 TEST_F(DiagnosisTest, OneMemberWithAWrongClockIsANote) {
   for (const int seconds : {5, -5}) {
     checkup_.peers[1].clock_lead = Duration::Seconds(seconds);
