@@ -175,19 +175,30 @@ class ClustersTest(RackTest):
                 "FAKETIME": f"+{days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
             host.start()
 
+        def follow(host):
+            file = f"{host.data}.events"
+            host.spawn("sh", "-c", f'exec "$@" >>{file}', "-",
+                       *host.command("events --type user --cursor app -o jsonl"))
+            host.says("cursors list", 0, "1 cursor")
+            return lambda: {event["key"]: event.get("payload", "") for event in
+                            map(json.loads, read(file).split("\n")[:-1])}
+
         (idle,), (busy,) = self.form("idle", 1), self.form("busy", 1)
         for host in idle, busy:
             start_after(host, 8)
             host.says("history", 0, "stopped for more than 7 days")
+        seen = follow(busy)
         busy.succeeds("send config new --key early --retain")
         until(lambda: values(idle), {"db": "idle", "idle": "idle"})
         idle.says("status --check", 0)
         busy.says("status --check", 3, "were archived", "muster restart --restore='busy'")
         assert values(busy) == {"early": "new"}
+        until(seen, {"db": "", "busy": "", "early": "new"})
         for days in 14, 20:  # the archive is now older than 7 days, too
             start_after(busy, days)
         busy.succeeds("restart --restore=busy")
         assert values(busy) == {"db": "busy", "busy": "busy", "early": "new"}
+        until(follow(busy), values(busy))
         busy.says("status --check", 0)
 
     def join(self, host, other):

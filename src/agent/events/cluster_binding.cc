@@ -144,6 +144,10 @@ core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
   // The operator wants these values, however old the archive is.
   if (is_restore_ordered_ && note_.restore.empty() && !start.retained.empty()) {
     start.away = std::min(start.away, UserEvent::kRemovalKeptFor);
+    for (const UserEventRef& value : start.retained) {
+      if (value->is_removal()) continue;
+      restored_.push_back({.kind = core::EventReport::Kind::kValue, .event = value});
+    }
   }
   NoteOldValues(start);
   if (note_.cluster == cluster_) return start;
@@ -162,6 +166,8 @@ core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
 void ClusterBinding::Start(std::function<void(const std::string&)> tell) {
   tell_ = std::move(tell);
   if (!news_.empty()) Tell(news_);
+  // The archived cursors are past these values, but their readers have since seen them removed.
+  if (!restored_.empty()) events_->OnReports(std::exchange(restored_, {}));
   if (!old_values_.empty()) {
     Tell(absl::StrCat(kLongDowntime, ", so its stored retained values (count: ", old_values_.size(),
                       ") are hidden for the first minute; it then uses them again if the cluster "
@@ -525,7 +531,8 @@ standing::ClusterChange ClusterBinding::Describe() const {
         absl::StrCat("retained values that the cluster lacks were archived in ",
                      shelf_.PathOf(name), ", because, ", kLongDowntime);
     change.archived.remedy = absl::StrCat(
-        "if they were removed in the meantime, confirm that with 'muster restart'; if all agents "
+        "if they were removed in the meantime, or have been restored on another host, confirm that "
+        "with 'muster restart'; if all agents "
         "were stopped and the values are missing, run: ",
         RestoreCommand(name));
   } else if (!name.empty() && !review_.is_active()) {

@@ -96,7 +96,8 @@ class ClusterBinding {
   std::optional<std::pair<HostId, member::Origin>> invitation_;  // during the archiving
   // The values from before a long downtime that the cluster has not confirmed or replaced yet.
   std::map<Keys::value_type, UserEventRef> old_values_;
-  bool is_restore_ordered_ = false;  // by the operator, for this start
+  std::vector<core::EventReport> restored_;  // values that this host's readers have yet to get
+  bool is_restore_ordered_ = false;          // by the operator, for this start
   bool is_pending_ = false;
   bool had_values_ = false;  // at the start; the guest can be holding them back
   runtime::Timer decision_;
