@@ -5,8 +5,15 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#if !__GLIBC_PREREQ(2, 30)
+inline ssize_t getdents64(int directory, void* entries, size_t size) {
+  return syscall(SYS_getdents64, directory, entries, size);
+}
+#endif
 
 #if !__GLIBC_PREREQ(2, 32)
 inline const char* sigabbrev_np(int number) {
@@ -19,6 +26,9 @@ inline const char* sigabbrev_np(int number) {
 #endif
 
 #if !__GLIBC_PREREQ(2, 34)
+// The child's thread data stays that of its parent, so it may only make system calls.
+inline pid_t _Fork() { return static_cast<pid_t>(syscall(SYS_clone, SIGCHLD, 0L, 0L, 0L, 0L)); }
+
 #define CLOSE_RANGE_CLOEXEC 4
 
 // Systems with such a glibc often have a kernel without this call, so it reads the list in /proc.
