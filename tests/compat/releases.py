@@ -8,15 +8,15 @@ import subprocess
 import tempfile
 
 from tests.harness import programs
-from tests.harness.programs import TOP
 
+CHECKOUT = os.environ.get("TEST_CHECKOUT", programs.TOP)  # Bazel runs the tests in a copy
 CACHE = os.path.expanduser("~/.cache/muster-releases")
 FOUND = "RELEASED_PROGRAMS"  # how `run` passes the result of all_programs() to the tests
 
 # A released commit for each version of the formats on the network and on disk.
-COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c", 5: "f88217f6"}
-# The formats since the last release. They have records, but no program runs beside this one.
-UNRELEASED = [6, 7]
+COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c", 5: "f88217f6", 7: "6e773404"}
+# The formats that no release has. They have records, but no program runs beside this one.
+UNRELEASED = [6]
 # The releases that have libmuster.
 WITH_LIBRARY = [commit for version, commit in COMMITS.items() if version >= 4]
 
@@ -37,6 +37,7 @@ def folder_with(commit, names):
     """A release's folder with these files. It is built if neither MUSTER_RELEASES nor CACHE has
     them."""
     given = os.environ.get("MUSTER_RELEASES")
+    given = given and os.path.join(CHECKOUT, given)
     if given and not os.path.isdir(given):
         raise MissingError(f"MUSTER_RELEASES is {given}, but there is no such folder: correct it, "
                            "or unset it to build the releases")
@@ -68,7 +69,7 @@ def build_release(commit):
     """Builds the files of this release, and keeps them in CACHE."""
     remedy = "let MUSTER_RELEASES name a folder with " + ", ".join(
         f"{commit}/{name}" for name in files_of(commit))
-    known = subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=TOP,
+    known = subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=CHECKOUT,
                            stderr=subprocess.DEVNULL)
     if known.returncode != 0:
         raise MissingError(
@@ -96,7 +97,7 @@ def build_release(commit):
 def unpacked(commit):
     """A folder with the sources of this commit. It is removed with all that was built there."""
     with tempfile.TemporaryDirectory(prefix="muster-release-") as source:
-        files = subprocess.run(["git", "archive", commit], cwd=TOP, check=True,
+        files = subprocess.run(["git", "archive", commit], cwd=CHECKOUT, check=True,
                                stdout=subprocess.PIPE).stdout
         subprocess.run(["tar", "-x"], cwd=source, input=files, check=True)
         try:

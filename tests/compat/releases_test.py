@@ -10,4 +10,4 @@ class Releases(unittest.TestCase):
     def test_each_format_has_a_released_program(self):
         here = os.path.dirname(os.path.abspath(__file__))
         formats = sorted(int(name) for name in os.listdir(here) if name.isdigit())
-        self.assertEqual([*releases.COMMITS, *releases.UNRELEASED], formats)
+        self.assertEqual(sorted([*releases.COMMITS, *releases.UNRELEASED]), formats)
