@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <cstdlib>
 #include <fstream>
 #include <functional>
 #include <iostream>
@@ -17,10 +18,11 @@
 namespace muster::referee {
 namespace {
 
-constexpr int kSeeds = 300;
-constexpr int kWideSeeds = 100;
+const bool kIsLong = std::getenv("LONG_SWEEPS") != nullptr;
+const int kSeeds = kIsLong ? 1000 : 160;
+const int kWideSeeds = kIsLong ? 300 : 50;
 // For each of the three. README.md says how it follows from the rates. It never grows.
-constexpr int kMostWrong = 6;
+const int kMostWrong = kIsLong ? 6 : 2;
 
 // New seeds for each new core, so that no rule can be made to fit them. The same program plays the
 // same seeds, so a result can be repeated.
