@@ -26,6 +26,7 @@ from history import BadHistory, History, parse
 from outcome import Job
 from pool import Pool
 from tests.compat import releases
+from tests.harness import junit
 from tests.harness import programs
 
 WAVE = Path(__file__).resolve().with_name("wave.txt")
@@ -160,5 +161,5 @@ def main(words: list[str]) -> int:
         shutil.rmtree(out)
     else:
         print(f"results: {out}")
-    print(summary)
-    return 1 if summary.failed else 0
+    print("\n".join(summary.lines))
+    return junit.report(summary.cases)

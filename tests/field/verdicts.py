@@ -17,11 +17,7 @@ REPLAYS, CONFIRMING = 3, 2  # a finding of the wave counts if so many of its rep
 @dataclasses.dataclass(frozen=True)
 class Summary:
     lines: list[str]
-    passed: int
-    failed: int
-
-    def __str__(self) -> str:
-        return "\n".join([*self.lines, f"{self.passed} passed, {self.failed} failed"])
+    cases: list[tuple[str, str]]  # the argument of junit.report()
 
 
 def _counts(verdicts: list[Verdict]) -> str:
@@ -29,15 +25,14 @@ def _counts(verdicts: list[Verdict]) -> str:
 
 
 def _summary(lines: list[str], verdicts: list[Verdict]) -> Summary:
-    count = Counter(verdicts)
     lines = [*lines, _counts(verdicts)]
-    proves_nothing = count[Verdict.VOID] > MOST_VOID * len(verdicts)
-    if proves_nothing:
-        lines.append(f"FAILED: this run proves nothing, because the machine stalled during "
-                     f"{count[Verdict.VOID]} of {len(verdicts)} histories; use fewer --jobs, or a "
-                     "quieter machine")
-    return Summary(lines, count[Verdict.RIGHT],
-                   count[Verdict.WRONG] + count[Verdict.BROKEN] + proves_nothing)
+    cases = [(f"scenario {number}", "" if each is Verdict.RIGHT else each.value)
+             for number, each in enumerate(verdicts, 1) if each is not Verdict.VOID]
+    if (void := verdicts.count(Verdict.VOID)) > MOST_VOID * len(verdicts):
+        lines.append(f"FAILED: this run proves nothing, because the machine stalled during {void} "
+                     f"of {len(verdicts)} histories; use fewer --jobs, or a quieter machine")
+        cases.append(("stalls", lines[-1]))
+    return Summary(lines, cases)
 
 
 def of_run(outcomes: list[Outcome]) -> Summary:
@@ -78,15 +73,17 @@ def of_wave(histories: list[History], play: Attempt) -> Summary:
     due = [history for history, first in zip(histories, firsts)
            if first.verdict() is Verdict.WRONG for _ in range(REPLAYS)]
     replays = list(zip(due, _outlast_stalls(due, play)))
-    lines, verdicts = [], []
+    lines, verdicts, cases = [], [], []
     for history, first in zip(histories, firsts):
         plays = [first, *(outcome for replayed, outcome in replays if replayed == history)]
         verdicts.append(_after_replays(plays))
+        failure = ""
         if verdicts[-1] is not Verdict.RIGHT:
             shown = next(each for each in plays if each.verdict() is verdicts[-1])
             blame = [timing.blame_machine(shown.stall)] if verdicts[-1] is Verdict.VOID else []
-            lines += [f"FAILED tools/field --history '{history}'", *blame, shown.report(), ""]
+            failure = "\n".join([f"tools/field --history '{history}'", *blame, shown.report()])
+            lines += [f"FAILED {failure}", ""]
         elif first.findings:
             lines += ["The replays have not confirmed this finding:", first.report(), ""]
-    passed = verdicts.count(Verdict.RIGHT)
-    return Summary([*lines, _counts(verdicts)], passed, len(verdicts) - passed)
+        cases.append((f"seed={history.seed}", failure))
+    return Summary([*lines, _counts(verdicts)], cases)

@@ -1,18 +1,16 @@
-"""What unittest lacks: tests side by side, the agents' logs in a report, and our last line."""
+"""What unittest lacks: tests side by side, the agents' logs in a report, and JUnit XML."""
 
 import concurrent.futures
 import io
+import os
 import sys
-import textwrap
 import unittest
 from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
+from tests.harness import junit
 from tests.harness import networks
 from tests.harness.agents import REPORTED
-
-# tools/test repeats the first lines of each report in its summary, if they are short.
-SUMMARY_LINES, SUMMARY_COLUMNS = 12, 200
 
 
 def discover(folder: str, words: Iterable[str] = ()) -> list[unittest.TestCase]:
@@ -31,7 +29,7 @@ class Result(unittest.TextTestResult):
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
-        self.passed = 0
+        self.passed: list[str] = []
         self.logs: dict[str, str] = {}  # by the id of a test
 
     def startTest(self, test: unittest.TestCase) -> None:
@@ -44,7 +42,7 @@ class Result(unittest.TextTestResult):
 
     def addSuccess(self, test: unittest.TestCase) -> None:
         super().addSuccess(test)
-        self.passed += 1
+        self.passed.append(test.id())
 
     def addFailure(self, test: unittest.TestCase, err: Any) -> None:
         super().addFailure(test, err)
@@ -55,14 +53,16 @@ class Result(unittest.TextTestResult):
         self.logs[test.id()] = REPORTED.logs()
 
     def printErrorList(self, flavour: str, errors: Iterable[tuple[unittest.TestCase, str]]) -> None:
-        """The end of an error comes first, because it says what went wrong."""
         for test, error in errors:
-            lines = [part for line in error.splitlines() if line.strip(" ^~")
-                     for part in textwrap.wrap(line, SUMMARY_COLUMNS)]
-            report = [self.separator1, f"FAILED {test.id()}", *lines[-SUMMARY_LINES:], ""]
-            if len(lines) > SUMMARY_LINES:
-                report += ["The whole error:", error]
-            self.stream.write("\n".join([*report, self.logs.get(test.id(), "")]))
+            self.stream.write("\n".join([self.separator1, f"FAILED {test.id()}", error,
+                                         self.logs.get(test.id(), "")]))
+
+    def cases(self) -> list[tuple[str, str]]:
+        """The argument of junit.report(). A skipped test has failed."""
+        return [*((name, "") for name in self.passed),
+                *((test.id(), error) for test, error in self.failures + self.errors),
+                *((test.id(), f"skipped: {reason}") for test, reason in self.skipped),
+                *((test.id(), "unexpected success") for test in self.unexpectedSuccesses)]
 
     def add(self, other: "Result") -> None:
         self.testsRun += other.testsRun
@@ -74,8 +74,9 @@ class Result(unittest.TextTestResult):
         self.logs |= other.logs
 
 
-def runner_for(stream: TextIO) -> unittest.TextTestRunner:
-    return unittest.TextTestRunner(stream, descriptions=False, verbosity=2, resultclass=Result)
+def runner_for(stream: TextIO, failfast: bool = False) -> unittest.TextTestRunner:
+    return unittest.TextTestRunner(stream, descriptions=False, verbosity=2, resultclass=Result,
+                                   failfast=failfast)
 
 
 class SideBySide(unittest.TestSuite):
@@ -104,10 +105,30 @@ class SideBySide(unittest.TestSuite):
         return result
 
 
-def run(suite: unittest.TestSuite) -> int:
-    """Ends with "N passed, N failed", and returns the exit code. A skipped test has failed."""
-    result = runner_for(sys.stdout).run(suite)
+def _keep_matching(suite: unittest.TestSuite, word: str) -> bool:
+    """Removes the tests without this word in their name, and returns whether any is left."""
+    suite._tests = [each for each in suite if (
+        _keep_matching(each, word) if isinstance(each, unittest.TestSuite) else word in each.id())]
+    return bool(suite._tests)
+
+
+def run(suite: unittest.TestSuite, failfast: bool = False) -> int:
+    """Runs the tests that Bazel's --test_filter selects, and returns the exit code."""
+    _keep_matching(suite, os.environ.pop("TESTBRIDGE_TEST_ONLY", ""))
+    result = runner_for(sys.stdout, failfast).run(suite)
     assert isinstance(result, Result)
-    failed = len([*result.failures, *result.errors, *result.skipped, *result.unexpectedSuccesses])
-    print(f"{result.passed} passed, {failed} failed", flush=True)
-    return 0 if result.passed and not failed else 1
+    return junit.report(result.cases())
+
+
+def main(default: Iterable[str] = (), failfast: bool = False) -> int:
+    """Runs the classes or methods of the main script that its arguments name.
+
+    Without arguments, it runs those in `default`, or else all.
+    """
+    loader, script = unittest.defaultTestLoader, sys.modules["__main__"]
+    if any(word.startswith("-") for word in sys.argv[1:]):
+        print(script.__doc__, file=sys.stderr)
+        return 0 if sys.argv[1] in ("-h", "--help") else 2
+    names = sys.argv[1:] or list(default)
+    return run(loader.loadTestsFromNames(names, script) if names else
+               loader.loadTestsFromModule(script), failfast)

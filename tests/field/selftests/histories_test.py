@@ -142,7 +142,8 @@ class MinimiserTest(unittest.TestCase):
 
 class VerdictsTest(unittest.TestCase):
     def counts(self, summary: verdicts.Summary) -> str:
-        return str(summary).splitlines()[-1]
+        failed = sum(bool(failure) for _, failure in summary.cases)
+        return f"{len(summary.cases) - failed} passed, {failed} failed"
 
     def wave(self, count: int, letters: str) -> verdicts.Summary:
         play = in_turn(letters)
@@ -162,7 +163,7 @@ class VerdictsTest(unittest.TestCase):
 
     def test_too_many_void_histories_prove_nothing(self) -> None:
         summary = verdicts.of_run([*map(outcome, "rss")])
-        self.assertIn("proves nothing", str(summary))
+        self.assertIn("proves nothing", str(summary.lines))
         self.assertEqual(self.counts(summary), "1 passed, 1 failed")
 
     def test_the_wave_replays_a_void_history(self) -> None:
@@ -173,7 +174,7 @@ class VerdictsTest(unittest.TestCase):
 
     def test_a_third_stall_fails_the_wave_and_blames_the_machine(self) -> None:
         summary = self.wave(3, "rrsvs")
-        self.assertIn("the machine stalled during all 3 attempts", str(summary))
+        self.assertIn("the machine stalled during all 3 attempts", str(summary.lines))
         self.assertEqual(self.counts(summary), "2 passed, 1 failed")
 
     def test_a_confirmed_finding_fails_the_wave(self) -> None:
@@ -183,7 +184,7 @@ class VerdictsTest(unittest.TestCase):
     def test_an_unconfirmed_finding_is_printed(self) -> None:
         for letters in ("wrrr", "wrwr", "woor", "wvvrrr"):
             summary = self.wave(1, letters)
-            self.assertIn("it is wrong", str(summary))
+            self.assertIn("it is wrong", str(summary.lines))
             self.assertEqual(self.counts(summary), "1 passed, 0 failed")
 
     def test_a_finding_whose_replays_are_void_does_not_pass(self) -> None:
