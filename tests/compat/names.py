@@ -46,7 +46,9 @@ def of_program(program: str) -> Facts:
 
 def of_client(source: Path) -> Facts:
     """`source`: the top of a source tree."""
-    client = source / "tools/examples/client"  # a folder in older trees, else a link to src/js
+    client = source / "src/js/client"
+    if not client.exists():  # in older trees
+        client = source / "tools/examples/client"
     found = {name: set(output_of("node", "--input-type=module", "-e", LIST_EXPORTS,
                                  str(client / name)).split())
              for name in ("index.js", "browser.js")}
