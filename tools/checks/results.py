@@ -4,8 +4,11 @@ import dataclasses
 import json
 import os
 import re
+import shlex
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
+
+from checks.explain import both_ends, explain
 
 # What a timing test prints before it runs again; see tests/README.md.
 RETRY = re.compile(r"\bRETRY (.+: the machine stalled .+)")
@@ -14,8 +17,8 @@ RETRY = re.compile(r"\bRETRY (.+: the machine stalled .+)")
 @dataclasses.dataclass
 class Count:
     passed: int = 0
-    failures: list = dataclasses.field(default_factory=list)    # one name each
-    logs: dict = dataclasses.field(default_factory=dict)        # of the failures that have one
+    failures: list = dataclasses.field(default_factory=list)    # one text each
+    logs: list = dataclasses.field(default_factory=list)        # the full output of the failures
     retries: list = dataclasses.field(default_factory=list)     # one line each
 
     @property
@@ -25,34 +28,45 @@ class Count:
     def add(self, other):
         self.passed += other.passed
         self.failures += other.failures
-        self.logs |= other.logs
+        self.logs += other.logs
         self.retries += other.retries
 
 
-def count_cases(label, status, xml):
+def count_cases(label, status, xml, log="", repeat=str):
     """One run of a test program: its status as Bazel saw it, and the text of its test.xml, or None.
 
     A program that crashed, timed out or leaked has failed at least once, whatever its cases said;
     one that passed without running a case proves nothing and has failed; a skipped case did not
-    pass.
+    pass. `repeat` returns the command that repeats a case.
     """
-    count = Count()
+    count = Count(retries=RETRY.findall(log))
+
+    def fail(title, case="", message=""):
+        case, text = explain(case, log)
+        if f"{text}\n" not in count.logs:
+            count.logs += [f"FAILED {label} {title}\n", f"{text}\n"]
+        shown = message if message and text == log else text
+        count.failures.append("\n      ".join(
+            [f"{label} {title}", *both_ends(shown), f"repeat: {repeat(case)}"]))
+
     try:
         cases = list(ElementTree.fromstring(xml).iter("testcase")) if xml else []
     except ElementTree.ParseError:
         cases = []
     for case in cases:
-        name = f"{label} {case.get('classname', '')}.{case.get('name', '')}"
-        if case.find("failure") is not None or case.find("error") is not None:
-            count.failures.append(name)
+        name = ".".join(filter(None, [case.get("classname"), case.get("name")]))
+        if (failure := case.find("failure")) is not None:
+            fail(name, name, failure.text)
+        elif (error := case.find("error")) is not None:  # from Bazel, for a program without XML
+            fail(f"({error.get('message')})")
         elif case.find("skipped") is not None or case.get("result") == "skipped":
-            count.failures.append(f"{name} (skipped)")
+            fail(f"{name} (skipped)", name)
         elif case.get("status") != "notrun":
             count.passed += 1
     if status != "PASSED" and not count.failures:
-        count.failures.append(f"{label} ({status.lower().replace('_', ' ')})")
+        fail(f"({status.lower().replace('_', ' ')})")
     elif status == "PASSED" and not count.passed:
-        count.failures.append(f"{label} (ran no test)")
+        fail("(ran no test)")
     return count
 
 
@@ -66,7 +80,12 @@ def _read(outputs, name):
     return None
 
 
-def count_events(lines, exit_code):
+def _bazel_command(options, label, case):
+    return shlex.join(["bazel", "test", *(each for each in options if each.startswith("--config")),
+                       label, *([f"--test_filter={case}"] if case else [])])
+
+
+def count_events(lines, exit_code, options=()):
     """A whole invocation: the lines of Bazel's JSON event file and its exit code."""
     count, last = Count(), {}
     for line in lines:
@@ -87,11 +106,9 @@ def count_events(lines, exit_code):
                 count.failures.append(f"{what} ({reason})")
     for (label, _, _), result in last.items():
         xml = _read(result.get("testActionOutput", []), "test.xml")
-        cases = count_cases(label, result.get("status", "NO_STATUS"), xml)
         log = _read(result.get("testActionOutput", []), "test.log") or ""
-        cases.logs = dict.fromkeys(cases.failures, log)
-        cases.retries = RETRY.findall(log)
-        count.add(cases)
+        count.add(count_cases(label, result.get("status", "NO_STATUS"), xml, log,
+                              lambda case: _bazel_command(options, label, case)))
     if exit_code != 0 and not count.failures:
         count.failures.append(f"bazel (exit code {exit_code})")
     return count

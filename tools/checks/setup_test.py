@@ -45,6 +45,7 @@ class Setup(unittest.TestCase):
         self.assertEqual(some & set(self.check("test").split()),
                          {"libuv1-dev", "libgtest-dev", "redis-tools"})
         self.assertEqual(some & set(self.check("fresh").split()), {"debootstrap"})
+        self.assertEqual({*some, "mypy"} & set(self.check("lint").split()), {"mypy"})
         self.assertLessEqual(some, set(self.check().split()))
 
     def test_without_apt_it_says_what_to_do(self):

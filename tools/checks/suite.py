@@ -1,239 +1,171 @@
-"""Runs stages of tools/test, and adds up what they found; see there for the arguments."""
+"""Installs what is missing, builds, and runs tests. Ends with "N passed, N failed".
+
+  tools/test                          the stage quick
+  tools/test all                      everything that CI runs
+  tools/test release                  the long statistical runs, and every kind of package
+  tools/test STAGE... [//PATTERN...]  some stages; patterns replace the targets of a stage
+"""
 
 import concurrent.futures
 import itertools
 import os
-import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
-from checks import changes
-from checks import needs
-from checks import policy
-from checks import stages
-from checks.explain import explain
-from checks.progress import Progress
-from checks.results import RETRY
+from checks import results
 from checks.results import Count
-from checks.results import count_events
-from checks.stages import STAGES
-from checks.stages import Bazel
-from checks.stages import Scripts
+from checks.stages import GROUPS, STAGES, Bazel, Script
 
-TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+TOP = Path(__file__).resolve().parents[2]
 
-# Few lines, no moving display, and no logs: explain.py shows what has failed.
-BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
-                "--test_summary=none", "--test_output=summary", "--keep_going"]
+PROGRESS_SECONDS = 20
+# Few lines and no logs, because the failed cases are printed afterwards.
+BAZEL_OUTPUT = ["--curses=no", f"--show_progress_rate_limit={PROGRESS_SECONDS}",
+                f"--progress_report_interval={PROGRESS_SECONDS}", "--noshow_loading_progress",
+                "--show_result=0", "--test_summary=none", "--test_output=summary", "--keep_going"]
 NO_TESTS_FOUND = 4  # an exit code of Bazel
-# This limit only catches a hang, like --test_timeout in .bazelrc.
-SCRIPT_SECONDS = 3600
-# The text of a failure ends at an empty line, unless that line joins two tracebacks.
-FAILURE = re.compile(
-    r"""^(?:FAILED:?\ (?!\((?:failures|errors)=)|(?<====\n)ERROR:\ |FAIL:\ )
-        (.*(?:\n(?!ok\ |FAIL|\d+\ passed).+
-             |\n\n(?:During\ handling\ of|The\ above\ exception).*\n)*)
-    """, re.MULTILINE | re.VERBOSE)
-# How much of that text the summary shows. A traceback has its cause at the end.
-FIRST_LINES, LAST_LINES, COLUMNS = 6, 12, 300
+SCRIPTS_AT_ONCE = 3
+SCRIPT_SECONDS = 14400  # this only catches a hang, like --test_timeout in .bazelrc
 
 
 class Suite:
-    """`patterns` replace the targets of each stage that is run by Bazel.
+    """Runs stages, and adds up their results. `patterns` replace the targets of Bazel."""
 
-    The stages in `skippable` need not run if their inputs are those with which they have passed.
-    """
-
-    def __init__(self, patterns: list[str], skippable: set[str]) -> None:
+    def __init__(self, patterns: list[str]) -> None:
         self.total = Count()
-        self.left_out: dict[str, bool] = {}  # true if it lacks only what is optional
         self._patterns = patterns
-        self._skippable = skippable
         self._lines: list[str] = []
-        self._progress = Progress()
-        self._program: dict[str, str] | None = None
-
-    def set_up(self, names: list[str]) -> bool:
-        """Installs what is missing. Without root, only the packages of the build must be there."""
-        group = ["test"] if set(names) <= set(stages.DEFAULT) else []
-        with self._progress.running("tools/setup"):
-            if subprocess.run([f"{TOP}/tools/setup", *group]).returncode == 0:
-                return True
-        return not needs.ROOT.is_met() and subprocess.run(
-            [f"{TOP}/tools/setup", "build", "--check"], stderr=subprocess.DEVNULL).returncode == 0
+        self._start = time.monotonic()
 
     def run(self, names: list[str]) -> None:
-        possible = [name for name in names if self._can_run(name, STAGES[name].needs)
-                    and not self._skip(name)]
-        for _, group in itertools.groupby(possible, _company):
-            together = list(group)
-            print("== " + ", ".join(STAGES[name].title for name in together), flush=True)
-            if any(isinstance(work := STAGES[name].work, Scripts) and work.uses_program
-                   for name in together) and not self._build_program():
-                self._add("build", Count(0, ["//:muster (does not build)"]), 0)
-                continue
-            with concurrent.futures.ThreadPoolExecutor(len(together)) as pool:
-                list(pool.map(self._run_stage, together))
+        """Adjacent scripts that need the same packages run side by side."""
+        for (packages, _), group in itertools.groupby(
+                names, lambda name: (STAGES[name].packages, type(STAGES[name].work))):
+            if not _set_up(packages):
+                self.total.failures.append("tools/setup")
+                return
+            scripts = {}
+            for name in group:
+                print(f"== {name}: {STAGES[name].summary}", flush=True)
+                if isinstance(work := STAGES[name].work, Bazel):
+                    self._run_bazel(name, work)
+                elif work.only_with and not shutil.which(work.only_with):
+                    self._note(f"{name}: left out, because {work.only_with} is missing")
+                else:
+                    scripts[name] = work
+            self._run_scripts(scripts)
+        if not self.total.passed and not self.total.failures and any(
+                isinstance(STAGES[name].work, Script) for name in names):
+            self.total.failures.append("no test has run")
 
-    def report(self) -> None:
+    def report(self, advice: str) -> None:
         for title, lines in (("failed:", self.total.failures),
                              ("repeated after a stall:", self.total.retries),
-                             ("left out:", list(self.left_out)),
-                             (f"after {self._progress.clock()}:", self._lines)):
+                             (f"after {self._clock()}:", self._lines)):
             if lines:
                 print("\n  ".join([f"\n{title}", *lines]))
-        print(f"{self.total.passed} passed, {self.total.failed} failed", flush=True)
+        print(f"{advice}{self.total.passed} passed, {self.total.failed} failed", flush=True)
 
-    def _can_run(self, what: str, needed: tuple[needs.Need, ...]) -> bool:
-        missing = needs.unmet(needed)
-        line = f"{what} (needs {', '.join(need.name for need in missing)})"
-        if missing and line not in self.left_out:
-            self.left_out[line] = all(need.is_optional for need in missing)
-            print(f"== left out: {line}", flush=True)
-        return not missing
-
-    def _skip(self, name: str) -> bool:
-        work, commit = STAGES[name].work, policy.LAST_PASSED.get(name)
-        if not (name in self._skippable and commit and isinstance(work, Bazel)
-                and changes.are_unchanged(TOP, work.targets, commit)):
-            return False
-        self._note(f"{name}: skipped, because it passed on {commit} and no input has changed")
-        return True
-
-    def _run_stage(self, name: str) -> None:
-        work, start = STAGES[name].work, time.monotonic()
-        with self._progress.running(name):
-            count = self._bazel(work) if isinstance(work, Bazel) else self._scripts(work)
-        if isinstance(work, Scripts):
-            count.failures = [f"{each}\n      repeat: tools/test {name}" for each in count.failures]
-        self._add(name, count, time.monotonic() - start)
-
-    def _add(self, name: str, count: Count, seconds: float) -> None:
-        self._note(f"{name}: {count.passed} passed, {count.failed} failed in {seconds:.0f} s")
-        self.total.add(count)
+    def _clock(self) -> str:
+        return "{}:{:02}".format(*divmod(int(time.monotonic() - self._start), 60))
 
     def _note(self, line: str) -> None:
         print(f"== {line}", flush=True)
         self._lines.append(line)
 
-    def _targets(self, work: Bazel) -> list[str]:
-        if self._patterns:
-            return self._patterns
-        if work.only_changed and (changed := changes.since_check(TOP)) is not None:
-            return [f"//{package}:all" for package in changes.packages(TOP, changed)]
-        return [*work.targets, *(f"-{pattern}" for pattern, needed in work.optional.items()
-                                 if not self._can_run(pattern, needed))]
+    def _add(self, name: str, count: Count, start: float) -> None:
+        print("".join(count.logs), end="")
+        self._note(f"{name}: {count.passed} passed, {count.failed} failed"
+                   f" in {time.monotonic() - start:.0f} s")
+        self.total.add(count)
 
-    def _bazel(self, work: Bazel) -> Count:
-        targets = self._targets(work)
-        if not targets:
-            return Count()
-        options = [*work.options]
-        if work.as_root and not needs.ROOT.is_met():
-            options.append("--run_under=unshare --map-root-user")
-        if work.command == "test" and os.environ.get("UNCACHED_TESTS"):  # by tools/under-load
-            options.append("--nocache_test_results")
+    def _run_bazel(self, name: str, work: Bazel) -> None:
+        start, command = time.monotonic(), work.command.split()
+        targets = self._patterns or work.targets.split()
+        tags = [work.tags] if work.tags and not self._patterns else []
+        if name in ("field", "rest") and not os.path.exists("/dev/loop-control"):
+            self._note(f"{name}: the tests that need loop devices are left out")
+            tags.append("-requires-loop-devices")
+        if os.environ.get("UNCACHED_TESTS"):  # by tools/under-load
+            command.append("--nocache_test_results")
         with tempfile.NamedTemporaryFile("r", suffix=".json") as events:
-            code = subprocess.run(
-                ["bazel", work.command, *BAZEL_OUTPUT, *options,
+            code = subprocess.call(
+                ["bazel", *command, *BAZEL_OUTPUT, f"--test_tag_filters={','.join(tags)}",
                  f"--build_event_json_file={events.name}", "--", *targets],
-                cwd=TOP, stdin=subprocess.DEVNULL).returncode
-            count = count_events(events.read().splitlines(), code)
+                cwd=TOP, stdin=subprocess.DEVNULL)
+            count = results.count_events(events.read().splitlines(), code, command)
         if code == NO_TESTS_FOUND:
             count.failures = ["no test in " + " ".join(targets)]
-        for index, name in enumerate(count.failures):
-            if name in count.logs:
-                text, repeat = explain(name, count.logs[name], options)
-                print(f"FAILED {name}\n{text}\nrepeat: {repeat}\n", flush=True)
-                count.failures[index] = "\n      ".join(
-                    [name, *_both_ends(text), f"repeat: {repeat}"])
-        return count
+        self._add(name, count, start)
 
-    def _build_program(self) -> bool:
-        if self._program is None:
-            with self._progress.running("the build"):
-                done = subprocess.run([f"{TOP}/tools/build", "//:muster", "//tools/debian:linked",
-                                       "//src/embed:libmuster.so.0"],
-                                      stdout=subprocess.PIPE, text=True)
-            folder = done.stdout.strip()
-            self._program = {} if done.returncode != 0 else {
-                "BAZEL_BIN": folder, "MUSTER_PROGRAM": f"{folder}/src/cli/muster"}
-        return bool(self._program)
-
-    def _scripts(self, work: Scripts) -> Count:
-        total = Count()
-        for command in work.commands:
-            output, code = _run_script(command, self._program or {})
-            print(output, end="", flush=True)
-            total.add(count_script(command, output, code))
-        return total
+    def _run_scripts(self, scripts: dict[str, Script]) -> None:
+        environment = dict(os.environ)
+        if any(each.uses_program for each in scripts.values()):
+            built = subprocess.run([TOP / "tools/build", "//:muster", "//tools/debian:linked",
+                                    "//src/embed:libmuster.so.0"], stdout=subprocess.PIPE)
+            if built.returncode != 0:
+                self.total.failures.append("//:muster (does not build)")
+                return
+            environment["BAZEL_BIN"] = built.stdout.decode().strip()
+        pool = concurrent.futures.ThreadPoolExecutor(SCRIPTS_AT_ONCE)
+        runs = {pool.submit(_run_script, name, script.command, environment): name
+                for name, script in scripts.items()}
+        try:
+            while runs:
+                done, _ = concurrent.futures.wait(runs, PROGRESS_SECONDS, "FIRST_COMPLETED")
+                for run in done:
+                    self._add(runs.pop(run), *run.result())
+                if not done:
+                    print(f"-- {self._clock()} running: {', '.join(runs.values())}", flush=True)
+        finally:
+            pool.shutdown(cancel_futures=True)
 
 
-def _run_script(command: str, variables: dict[str, str]) -> tuple[str, int]:
-    """Returns the output and the exit code. A script that hangs is killed, and has failed."""
+def _set_up(packages: str) -> bool:
+    """A user without root runs what the installed packages allow, if they suffice to build."""
+    setup = TOP / "tools/setup"
+    return subprocess.call([setup, *packages.split()]) == 0 or os.geteuid() != 0 and (
+        subprocess.call([setup, "build", "--check"], stderr=subprocess.DEVNULL) == 0)
+
+
+def _run_script(stage: str, command: str, environment: dict[str, str]) -> tuple[Count, float]:
+    """Returns the result and the start time. Like a Bazel test, the script writes JUnit XML."""
+    start = time.monotonic()
     program, *arguments = command.split()
     # A pipe would stay open for as long as any child of the script runs.
-    with tempfile.TemporaryFile("w+", errors="replace") as output:
+    with (tempfile.TemporaryFile("w+", errors="replace") as log,
+          tempfile.NamedTemporaryFile("r", encoding="utf-8") as xml):
         try:
-            code = subprocess.run([f"{TOP}/{program}", *arguments], stdin=subprocess.DEVNULL,
-                                  env={**os.environ, **variables}, stdout=output,
-                                  stderr=subprocess.STDOUT, timeout=SCRIPT_SECONDS).returncode
-            ending = ""
+            code = subprocess.call([TOP / program, *arguments], stdin=subprocess.DEVNULL,
+                                   env={**environment, "XML_OUTPUT_FILE": xml.name}, stdout=log,
+                                   stderr=subprocess.STDOUT, timeout=SCRIPT_SECONDS)
+            status = "FAILED" if code else "PASSED"
         except subprocess.TimeoutExpired:
-            code, ending = 1, f"\nFAILED did not finish within {SCRIPT_SECONDS} s\n"
-        output.seek(0)
-        return output.read() + ending, code
-
-
-def _both_ends(text: str) -> list[str]:
-    half = COLUMNS // 2
-    lines = [line if len(line) <= COLUMNS else f"{line[:half]} ... {line[-half:]}"
-             for line in text.split("\n") if line]
-    if (hidden := len(lines) - FIRST_LINES - LAST_LINES) > 1:
-        lines[FIRST_LINES:-LAST_LINES] = [f"... {hidden} more lines ..."]
-    return lines
-
-
-def count_script(command: str, output: str, exit_code: int) -> Count:
-    """A script that does not close on 'N passed, N failed' has failed.
-
-    A failure is named by its line 'FAILED ...' and the next ones: a log may keep only its end.
-    """
-    found = re.search(r"(\d+) passed, (\d+) failed\n\Z", output)
-    passed, failed = map(int, found.groups()) if found else (0, 1)
-    names = ["\n      ".join(_both_ends(text)) for text in FAILURE.findall(output)]
-    return Count(passed, [f"{command} {names[n] if n < len(names) else n + 1}"
-                          for n in range(max(failed, int(exit_code != 0)))],
-                 retries=RETRY.findall(output))
-
-
-def _company(name: str) -> tuple[str, ...]:
-    return next((names for names in stages.SIDE_BY_SIDE if name in names), (name,))
+            status = "TIMEOUT"
+        log.seek(0)
+        return results.count_cases(program, status, xml.read(), log.read(),
+                                   lambda _: f"tools/test {stage}"), start
 
 
 def main(arguments: list[str]) -> int:
+    if {"-h", "--help"} & set(arguments):
+        print(__doc__, *(f"    {name:12} {stage.summary}" for name, stage in STAGES.items()), "",
+              *(f"    {name:12} {stages}" for name, stages in GROUPS.items()), sep="\n")
+        return 0
     patterns = [each for each in arguments if each.lstrip("-").startswith("//")]
-    words = [each for each in arguments if each not in patterns]
-    if unknown := [each for each in words if each not in ("all", *STAGES)]:
-        print(f"tools/test: unknown stage '{unknown[0]}'; the stages are all {' '.join(STAGES)},"
-              " a target pattern begins with //", file=sys.stderr)
+    names = [name for word in arguments if word not in patterns
+             for name in GROUPS.get(word, word).split()]
+    if unknown := [name for name in names if name not in STAGES]:
+        print(f"tools/test: unknown stage '{unknown[0]}'; the stages are", *GROUPS, *STAGES,
+              "and a target pattern begins with //", file=sys.stderr)
         return 2
-    names = [name for word in words for name in (stages.ALL if word == "all" else [word])]
-    names = names or (["unit"] if patterns else stages.DEFAULT)
-
-    suite = Suite(patterns, set() if patterns else set(names) - set(words))
-    # The default stages come first, so they see only their own packages.
-    for _, part in itertools.groupby(names, stages.DEFAULT.__contains__):
-        if not suite.set_up(together := list(part)):
-            suite.total.failures.append("tools/setup")
-            break
-        suite.run(together)
-    # What the caller has asked for must run, and a run without any test is no success.
-    suite.total.failures += [f"left out: {line}" for line, is_optional in suite.left_out.items()
-                             if not suite.total.passed or (words and not is_optional)]
-    suite.report()
+    suite = Suite(patterns)
+    suite.run(list(dict.fromkeys(names)) or ["quick"])
+    suite.report("" if arguments else "To run the other tests too, use: tools/test all\n")
     return 1 if suite.total.failures else 0
 
 
