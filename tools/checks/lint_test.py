@@ -6,15 +6,12 @@ import tempfile
 from checks import lint
 from checks.tree import Tree
 
-NULL = "inline int* Find() { return 0; }\n"
 UNTYPED = "#!/usr/bin/env python3\ndef size(text):\n    return len(text)\n"
 UNQUOTED = "#!/bin/sh\nrm $1\n"
 BROWSER = "document.title = 'Muster';\n"
 
-OLDER = {"src/older.h": "#pragma once\n" + NULL.replace("Find", "Seek"), "src/older.cc": NULL,
-         "tools/older.py": UNTYPED, "tools/older.js": BROWSER, "tools/older.sh": UNQUOTED}
+OLDER = {"tools/older.py": UNTYPED, "tools/older.js": BROWSER, "tools/older.sh": UNQUOTED}
 GOOD = {
-    "src/good.cc": '#include "src/bad.h"\n#include "src/older.h"\n',
     "src/good.js": BROWSER,
     "tools/good.py": "def size(text: str) -> int:\n    return len(text)\n",
     "tools/good.sh": '#!/bin/sh\nrm "$1"\n',
@@ -22,8 +19,6 @@ GOOD = {
 }
 # The linter that has one finding in each bad file.
 BAD = {
-    "src/bad.h": ("clang-tidy", "#pragma once\n" + NULL),
-    "tests/bad_test.cc": ("clang-tidy", NULL),
     "tests/bad_test.py": ("flake8", "import os\n"),
     "tools/bad": ("mypy", UNTYPED.replace("\ndef", "\n\n\ndef")),
     "tools/bad-script": ("shellcheck", UNQUOTED),
@@ -32,14 +27,14 @@ BAD = {
 }
 
 
-def check(files, changed=None):
+def check(files):
     """The paths that each linter complains about."""
     with tempfile.TemporaryDirectory() as top:
         for path, text in files.items():
             os.makedirs(os.path.join(top, os.path.dirname(path)), exist_ok=True)
             with open(os.path.join(top, path), "w", encoding="utf-8") as opened:
                 opened.write(text)
-        found = lint.check(Tree(files), top, changed)
+        found = lint.check(Tree(files), top)
     return {name: sorted(each.path for each in findings) for name, findings in found.items()}
 
 
@@ -51,10 +46,6 @@ def cases():
     yield "older-files", [lint.OLDER_FILES], found["older-files"], files
     for name in lint.PROGRAMS:
         yield name, [path for path, (each, _) in BAD.items() if each == name], found[name], files
-
-    changed = {"tests/bad_test.cc", "src/older.cc"}
-    sources = {path: text for path, text in files.items() if path.endswith((".cc", ".h", ".txt"))}
-    yield "clang-tidy", ["tests/bad_test.cc"], check(sources, changed)["clang-tidy"], changed
 
     # A linter that is not installed must not pass.
     programs, lint.PROGRAMS = lint.PROGRAMS, dict.fromkeys(lint.PROGRAMS, "no-such-program")

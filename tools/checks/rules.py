@@ -4,9 +4,9 @@ import ast
 import os
 import re
 
-from checks import classes
 from checks import cpp
 from checks import errors
+from checks import lint
 from checks import markdown
 from checks import pages
 from checks import policy
@@ -65,9 +65,6 @@ def script_functions(path, text):
     else:
         for match in re.finditer(r"^([\w-]+)\(\) [{(]\n.*?^[})]", text, re.MULTILINE | re.DOTALL):
             yield (cpp.line_of(text, match.start()), match.group(0).count("\n") + 1, match.group(1))
-
-
-rule("class-size")(classes.class_size)
 
 
 @rule("line-length")
@@ -197,6 +194,7 @@ def folders(tree):
             yield Finding(path, lines, f"{lines} lines; this README has at most {limit}")
 
 
+rule("lint-inputs")(lint.hidden_from_clang_tidy)
 rule("links")(pages.links)
 rule("reachable")(pages.reachable)
 rule("table-files")(pages.table_files)

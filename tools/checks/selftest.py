@@ -3,12 +3,9 @@
 import os
 import subprocess
 import tempfile
-from unittest import mock
 
-from checks import classes
 from checks import cpp
 from checks import lint_test
-from checks import policy
 from checks.results import count_cases
 from checks.results import count_events
 from checks.rules import RULES
@@ -20,19 +17,10 @@ KILL = "pk" + "ill"
 TAB = "\t"
 BLANK = " "
 
-LARGE = {("src/core/a.h", "A"): (30, "a reason")}
-PAIR = "struct B { int x, y; };\n"
-
 
 def body(lines):
     """A function of that many lines, signature and closing brace included."""
     return "int F(int x) {\n" + "  ++x;\n" * (lines - 2) + "}\n"
-
-
-def private_class(fields=0, methods=0, more="", head="class A"):
-    """A header with one class of that many fields and methods, and what else is declared in it."""
-    return ("namespace a {\n" + head + " {\n public:\n" + "  int F(int x);\n" * methods + more
-            + " private:\n" + "  int x_ = 0;\n" * fields + "};\n}  // namespace a\n")
 
 
 def parts(number):
@@ -40,7 +28,7 @@ def parts(number):
     return {f"src/a/b/c{n}.{suffix}": "" for n in range(number) for suffix in ("h", "cc")}
 
 
-# (rule, findings expected, files, LARGE_CLASSES if any)
+# (rule, findings expected, files)
 FORM = [
     ("file-size", 0, {"src/core/a.cc": "\n" * 700, "tests/unit/a.cc": "\n" * 800}),
     ("file-size", 1, {"src/core/a.cc": "\n" * 701}),
@@ -59,27 +47,6 @@ FORM = [
                           + "};\n"}),
     ("function-size", 0, {"src/core/a.h": "struct alignas(8) A {\n"
                           + "  int F() { return 1; }\n" * 90 + "};\n"}),
-    ("class-size", 0, {"src/core/a.h": private_class(25, 45)}),
-    ("class-size", 1, {"src/core/a.h": private_class(26, 0)}),
-    ("class-size", 0, {"src/core/a.h": private_class(1, 46)}),
-    ("class-size", 3, {f"{top}/a.h": private_class(26) for top in ("src", "tests", "bench")}),
-    ("class-size", 0, {"src/core/a.h": private_class(0, 46, "  int x;\n" * 26)
-                       + "struct B {\n" + "  int x;\n" * 26 + "};\n"}),
-    ("class-size", 0, {"src/core/a.h": private_class(23, 0, "struct { int a, b; } c;\n")}),
-    ("class-size", 1, {"src/core/a.h": private_class(24, 0, "struct { int a, b; } c;\n")}),
-    ("class-size", 1, {"src/core/a.h": private_class(1, 0, "struct B;\nstd::unique_ptr<B> b;\n"),
-                       "src/core/a.cc": "struct A::B {\n" + "  int x;\n" * 25 + "};\n"}),
-    ("class-size", 0, {"src/core/a.h": private_class(1, 0, "struct B;\nstd::unique_ptr<B> b;\n"),
-                       "src/sim/a.cc": "struct A::B {\n" + "  int x;\n" * 25 + "};\n"}),
-    ("class-size", 1, {"src/core/a.h": PAIR + private_class(24, 0, "B b;\n")}),
-    ("class-size", 1, {"src/core/a.h": PAIR + private_class(24, head="class A : private B")}),
-    ("class-size", 0, {"src/core/a.h": PAIR + private_class(24, 0, "A(const B& b);\nB b;\n")}),
-    ("class-size", 0, {"src/core/b.h": PAIR, "src/core/a.h": private_class(24, 0, "B b;\n")}),
-    ("class-size", 0, {"src/core/a.h": private_class(30)}, LARGE),
-    ("class-size", 1, {"src/core/a.h": private_class(31)}, LARGE),
-    ("class-size", 1, {"src/core/a.h": private_class(29)}, LARGE),
-    ("class-size", 1, {"src/core/a.h": private_class(25)}, LARGE),
-    ("class-size", 2, {"src/core/b.h": private_class(30)}, LARGE),
     ("line-length", 0, {"src/core/a.cc": "x" * 100 + "\n", "src/core/README.md": "x" * 300 + "\n"}),
     ("line-length", 1, {"src/core/a.cc": "x" * 101 + "\n"}),
     ("markdown-width", 0, {"README.md": "x" * 100 + "\n| " + "x" * 100 + " |\n\n    " + "x" * 100
@@ -96,63 +63,6 @@ FORM = [
     ("pragma-once", 0, {"src/core/a.h": "// A.\n#pragma once\n"}),
     ("pragma-once", 1, {"src/core/a.h": "// #pragma once\n"}),
 ]
-
-# (fields, a declaration): how many fields the declaration adds to its class.
-MEMBERS = [
-    (2, "int a, b;"),
-    (3, "std::map<int, std::vector<int>> a{{1, {2}}}, b = {{3, {4}}}, c;"),
-    (1, "int a = F(1, 2);"),
-    (1, "std::function<int(int)> a = [](int x) { int y = x; return y; };"),
-    (1, "std::function<void(int, int)> a;"),
-    (1, "void (*a)(int, int) = nullptr;"),
-    (1, "int (B::*a)(int) const;"),
-    (2, "uint8_t a : 3, b : 5;"),
-    (1, "alignas(8) [[maybe_unused]] std::array<char, 8> a;"),
-    (1, "decltype(F(1)) a;"),
-    (1, "int a ABSL_GUARDED_BY(mutex_) = 0;"),
-    (1, "struct sockaddr_in a{};"),
-    (2, "struct {\n  int x, y;\n} a;"),
-    (2, "struct { int x, y; };"),
-    (2, "union { int x; char y; } a;"),
-    (5, "struct B { int x, y; } a, b{1, 2}, *c;"),
-    (4, "struct B { int x, y; void F(); };\nconst B a;\nmutable A::B b{1, 2};"),
-    (4, "struct B { int x, y; };\nstruct C { B b; struct { int x, y; } d; };\nC c;"),
-    (3, "struct B { int x, y; };\nstruct C : B { int z; };\nC c;"),
-    (4, "struct B { int x, y; };\nstd::optional<B> a;\nstd::unique_ptr<const B> b;"),
-    (5, "struct B { int x, y; };\nstd::tuple<B, std::pair<int, int>, std::map<B, B>> a;"),
-    (3, "struct B { int x, y; };\nstd::vector<B> a;\nstd::array<B, 2> b;\nB c[2];"),
-    (3, "struct B { int x, y; };\nB* a;\nconst B& b;\nstd::unique_ptr<B[]> c;"),
-    (2, "struct B { int x; std::unique_ptr<B> next; };\nB a;"),
-    (1, "struct B : uv_loop_t {};\nB a;"),
-    (1, "class B { int x, y; };\nB a;"),
-    (1, "struct B { int x, y; };\nother::B a;"),
-    (1, "enum { kA, kB } a;"),
-    (0, "struct B { int x, y; };\nstruct B F() { return {}; }"),
-    (1, 'std::string a = "int b; }";  // int c; }'),
-    (1, "#if 1\nint a;\n#endif"),
-    (1, "mutable std::vector<\n    int> a;"),
-    (0, "A() = default;"),
-    (0, "A(const A&) = delete;"),
-    (0, "virtual ~A();"),
-    (0, "explicit A(int x) noexcept : B(x), a_{x}, b_(F(x)) { int y; }"),
-    (0, "int F() { return a_[0]; }\nint F() const { return 1; };"),
-    (0, "template <typename T, typename U = int>\nstatic T F(T x, U y = U{});"),
-    (0, "[[nodiscard]] auto F(int x) const -> std::pair<int, int> { return {x, x}; }"),
-    (0, "int operator()(int x) const { return x; }"),
-    (0, "bool operator==(const A&) const = default;"),
-    (0, "bool operator<(const A& b) const;\nA& operator=(A&&) = delete;"),
-    (0, "explicit operator bool() const;"),
-    (0, "static constexpr int kA = 1, kB = 2;"),
-    (0, "friend class B;\nfriend bool operator==(const A&, const A&) { return true; }"),
-    (0, "using B::B;\nusing C = void (*)(int);\ntypedef int D;"),
-    (0, "static_assert(sizeof(int) == 4);"),
-    (0, "class B;\nenum C { kA, kB };\nenum class D : int { kA };"),
-    (0, "struct B final : private C<int>, D {\n  int a, b;\n  void F();\n};"),
-]
-HEADS = ["class A : private B, public C<int(int)>", "class A::B final : private C",
-         "struct alignas(8) A", "template <class T, class U = int>\nclass A",
-         "template <>\nstruct A<int, B<int>>",
-         "class ABSL_ATTRIBUTE_TRIVIAL_ABI [[nodiscard]] A"]
 
 WORDS = [
     ("clock", 4, {"src/core/a.cc": "auto a = std::chrono::seconds(1);\nb = absl::Now();\n"
@@ -239,7 +149,12 @@ LAYERS = [
 
 SCENARIO = 'muster_cc_test(\n    name = "s_test",\n    data = glob(["testdata/*.txt"]),\n)\n'
 
+LINTED = {"tools/lint/BUILD.bazel": '    "//src/a:cc_files",\n', "src/a/BUILD.bazel": ""}
+
 COMPLETENESS = [
+    ("lint-inputs", 0, {**LINTED, "src/a/b.cc": "", "src/a/b/c.h": ""}),
+    ("lint-inputs", 3, {**LINTED, "src/a/b/BUILD.bazel": "", "src/a/b/c.h": "", "src/d.c": "",
+                        "src/a/b.cpp": ""}),
     ("top-level", 0, {"src/a": "", "README.md": "", ".ci/run": ""}),
     ("top-level", 1, {"docs/a.md": ""}),
     ("folders", 0, {"src/core/a.cc": "", "src/core/README.md": "x"}),
@@ -345,21 +260,6 @@ def counting():
         yield ("counting", expected, count_events(events, code).failed, what)
 
 
-def reading_classes():
-    """Whether fields and methods are told apart, and classes found, however they are written."""
-    cases = [("class A", *case) for case in MEMBERS] + [(head, 0, "") for head in HEADS]
-    for head, fields, declaration in cases:
-        text = private_class(1, 1, declaration + "\n", head)
-        found = [size for _, size in classes.Sizes(Tree({"a.h": text}))][:1]
-        yield ("reading classes", [1 + fields], found, text)
-
-
-def hits(rule, files, large_classes=None):
-    """How often the rule hits a tree of those files, with that table of LARGE_CLASSES."""
-    with mock.patch.object(policy, "LARGE_CLASSES", large_classes or {}):
-        return len(list(RULES[rule](Tree(files))))
-
-
 def formatting():
     """clang-format refuses a badly laid out file and accepts a good one."""
     top = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -376,19 +276,16 @@ def formatting():
 
 
 def run():
-    """Returns how many cases came out as expected, and how many did not."""
+    """Yields the name of each case and its failure, which is empty if it has passed."""
     cases = FORM + WORDS + LAYERS + COMPLETENESS + PAGES
-    results = [(rule, count, hits(rule, files, *more), files)
-               for rule, count, files, *more in cases]
-    results += [*formatting(), *counting(), *reading_classes(), *lint_test.cases()]
+    results = [(rule, count, len(list(RULES[rule](Tree(files)))), files)
+               for rule, count, files in cases]
+    results += [*formatting(), *counting(), *lint_test.cases()]
     text = body(3) + "struct A {\n" + body(5) + "};\n"
     sizes = [size for _, size, _ in cpp.functions(text)]
     results.append(("reading functions", [3, 5], sizes, text))
     toothless = set(RULES) - {rule for rule, count, *_ in cases if count}
     results.append(("rules without a case that bites", set(), toothless, "the cases above"))
-    failed = 0
-    for rule, expected, found, where in results:
-        if expected != found:
-            failed += 1
-            print(f"self-test of {rule}: expected {expected}, found {found} in {where}")
-    return len(results) - failed, failed
+    for number, (rule, expected, found, where) in enumerate(results, 1):
+        failure = f"self-test of {rule}: expected {expected}, found {found} in {where}"
+        yield f"{number}: {rule}", "" if expected == found else failure
