@@ -51,16 +51,17 @@ def hidden_from_clang_tidy(tree: Tree) -> Iterator[Finding]:
     """Finds the C and C++ files whose Bazel package is not an input of tools/lint."""
     listed = re.findall(r'^ +"//(.*):(?:cc_)?files",$', tree.text(UNITS), re.MULTILINE)
     older = {path for _, path in older_files(tree)}
-    for path, _ in tree.select(".c", ".cc", ".h", ".hpp"):
+    for path, _ in tree.select(".c", ".cc", ".cpp", ".h", ".hpp"):
         package = os.path.dirname(path)
-        # The BUILD file of the library's examples is for users, and is not one of our packages.
-        while package and (f"{package}/BUILD.bazel" not in tree
-                           or package == "tools/examples/library"):
+        while package and f"{package}/BUILD.bazel" not in tree:
             package = os.path.dirname(package)
-        if package not in listed and path not in older:
+        if package == "tools/examples/library":  # .bazelignore hides it from globs.
+            if f'"{path.split("/", 2)[2]}"' not in tree.text("tools/examples/BUILD.bazel"):
+                yield Finding(path, 1, "add this file to //tools/examples:files for clang-tidy")
+        elif package not in listed and path not in older:
             yield Finding(path, 1, "clang-tidy does not check this file: add "
                           f"//{package}:cc_files to FILES in {UNITS}")
-    for path, _ in tree.select(".cpp", ".cxx", ".hh", ".hxx", ".inc"):
+    for path, _ in tree.select(".cxx", ".hh", ".hxx", ".inc"):
         yield Finding(path, 1, "clang-tidy does not check this file: use the suffix .cc or .h")
 
 

@@ -154,7 +154,9 @@ LINTED = {"tools/lint/BUILD.bazel": '    "//src/a:cc_files",\n', "src/a/BUILD.ba
 COMPLETENESS = [
     ("lint-inputs", 0, {**LINTED, "src/a/b.cc": "", "src/a/b/c.h": ""}),
     ("lint-inputs", 3, {**LINTED, "src/a/b/BUILD.bazel": "", "src/a/b/c.h": "", "src/d.c": "",
-                        "src/a/b.cpp": ""}),
+                        "src/a/b.cxx": ""}),
+    ("lint-inputs", 1, {"tools/examples/BUILD.bazel": '"library/a.c"', **{
+        f"tools/examples/library/{name}": "" for name in ("BUILD.bazel", "a.c", "b.c")}}),
     ("top-level", 0, {"src/a": "", "README.md": "", ".ci/run": ""}),
     ("top-level", 1, {"docs/a.md": ""}),
     ("folders", 0, {"src/core/a.cc": "", "src/core/README.md": "x"}),

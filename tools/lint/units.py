@@ -20,14 +20,15 @@ from pathlib import Path
 
 OLDER_FILES = "tools/checks/older_files.txt"
 _INCLUDES = ["-I.", "-Isrc/embed/include"]
+_SOURCES = (".c", ".cc", ".cpp")
 _HEADERS = (".h", ".hpp")
 _LOCATION = re.compile(r"^(\S+?):(\d+):(?=\d+: )", re.MULTILINE)
 _COMPILER_ERROR = re.compile(r"^(\S+\.cc):.*\[clang-diagnostic-error\]$", re.MULTILINE)
 
 
 def groups(paths: list[str]) -> list[list[str]]:
-    """Divides a unit into translation units. C files are not joined."""
-    alone = [[path] for path in paths if path.endswith(".c")]
+    """Divides a unit into translation units. The .c and .cpp files are separate programs."""
+    alone = [[path] for path in paths if path.endswith((".c", ".cpp"))]
     joined = [path for path in paths if [path] not in alone]
     return [joined, *alone] if joined else alone
 
@@ -76,7 +77,7 @@ def write_archive(archive: str, paths: list[str], linted: set[str], generated: s
 def pack(generated: str, units: list[str], files: list[str]) -> None:
     """Gives each file that is not exempt to the unit with the nearest directory above it."""
     linted = {path for path in files
-              if path.endswith((".c", ".cc", *_HEADERS)) and not path.startswith(generated + "/")}
+              if path.endswith(_SOURCES + _HEADERS) and not path.startswith(generated + "/")}
     linted -= set(Path(OLDER_FILES).read_text("utf-8").splitlines())
     archives = {directory + "/": archive for archive, names in (each.split("=") for each in units)
                 for directory in names.split(",")}
