@@ -4,7 +4,7 @@ import dataclasses
 import re
 import textwrap
 import tomllib
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -66,6 +66,7 @@ class Reference:
         self.routes = {route.name: route for route in declarations.routes(sources.routes)}
         self.structs = declarations.structs(sources.schema + self.table["undeclared"])
         self.shared: dict[str, dict[str, str]] = self.table["shared"]
+        self.linked: dict[str, dict[str, str]] = self.shared | self.table["part"]
         self.shown: set[str] = set()  # structs, and their fields as STRUCT.FIELD
 
     def meaning(self, struct: str, field: Field) -> str:
@@ -80,13 +81,14 @@ class Reference:
                           f"after it, or add it to [field.{field.struct}] in fields.toml")
         return field.comment
 
-    def type(self, kind: str, is_plural: bool = False) -> str:
+    def type(self, kind: str, linked: Container[str], is_plural: bool = False) -> str:
         wrapper, _, inner = kind.partition("<")
         if wrapper in _WRAPPERS:
-            return _WRAPPERS[wrapper].format(self.type(inner[:-1], wrapper == "std::vector"))
+            return _WRAPPERS[wrapper].format(
+                self.type(inner[:-1], linked, wrapper == "std::vector"))
         ending = "s" if is_plural else ""
-        if kind in self.shared:
-            title = self.shared[kind]["title"]
+        if kind in linked:
+            title = self.linked[kind]["title"]
             return _link(title, title.lower() + ending)
         if kind in self.structs:
             return "object" + ending
@@ -97,11 +99,13 @@ class Reference:
     def rows(self, struct: str, prefix: str = "") -> Iterator[list[str]]:
         """The fields of a struct, each followed by those inside it."""
         self.shown.add(struct)
+        # A shared object spells out its parts, which saves the reader a second link.
+        linked = self.shared if struct in self.shared else self.linked
         for field in self.structs[struct]:
             path = prefix + field.name
-            yield [f"`{path}`", self.type(field.type), self.meaning(struct, field)]
+            yield [f"`{path}`", self.type(field.type, linked), self.meaning(struct, field)]
             inner = field.type.rpartition("<")[2].rstrip(">")
-            if inner in self.structs and inner not in self.shared:
+            if inner in self.structs and inner not in linked:
                 yield from self.rows(inner, path + ("[]." if "vector" in field.type else "."))
 
     def fields(self, struct: str, head: str) -> str:
@@ -153,7 +157,7 @@ class Reference:
             for name, entry in group.items():
                 yield from self.route(name, entry)
         yield "## Shared objects"
-        for struct, entry in self.shared.items():
+        for struct, entry in self.linked.items():
             yield f"### {entry['title']}"
             yield _prose(entry["note"])
             yield self.fields(struct, "field")

@@ -13,15 +13,29 @@ available as a man page, such as `man muster-members`. For output formats, exit 
 see [Using the command line](commands.md).
 """
 _FOOTER = re.compile(r"^(?:Global flags, such as .*|Manual: .*)\n", re.MULTILINE)
+_FLAG = re.compile(r"^  --\S.*\n(?: {3,}\S.*\n)*", re.MULTILINE)
+
+
+def _without_agent_flags(text: str, agent_help: str) -> str:
+    """Removes the agent's flags from a help text, but only if it repeats all of them."""
+    flags = _FLAG.findall(agent_help)
+    if not set(flags) <= set(_FLAG.findall(text)):
+        return text
+    for flag in flags:
+        text = text.replace(flag, "")
+    return text.replace("Flags:\n\n", "")
 
 
 def _block(text: str) -> str:
     return f"```text\n{_FOOTER.sub('', text).strip()}\n```"
 
 
-def _command(name: str, text: str, note: str) -> Iterator[str]:
+def _command(name: str, text: str, note: str, agent_help: str) -> Iterator[str]:
     yield f"## `muster {name}`"
-    yield _block(text)
+    shown = text if name == "agent" else _without_agent_flags(text, agent_help)
+    yield _block(shown)
+    if shown != text:
+        yield "This command also accepts all flags of [`muster agent`](#muster-agent)."
     guide = re.search(r"^Manual: \S*?([\w-]+\.md)(\S*)$", text, re.MULTILINE)
     if not guide or not (MANUAL / guide[1]).exists():
         raise Mistake(f"the help of 'muster {name}' does not name a page of the manual")
@@ -47,5 +61,6 @@ def text(sources: Sources) -> str:
     blocks += ["## Global flags", _block(overview[overview.index("\nGlobal flags"):])]
     for commands in topics.values():
         for name in commands:
-            blocks += _command(name, sources.helps[name], notes.get(name, ""))
+            blocks += _command(name, sources.helps[name], notes.get(name, ""),
+                               sources.helps["agent"])
     return layout.page("Command reference", blocks)
