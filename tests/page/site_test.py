@@ -19,7 +19,9 @@ SEARCHES = {
     "false positive": "guarantees", "leader": "how-it-works", "UI": "monitoring",
     "migrate": "from-serf", "changelog": "release-notes", "glossary": "glossary",
     "anti-entropy": "how-it-works", "quorum": "how-it-works", "health check": "checks",
-    "heartbeat": "how-it-works", "XChaCha20": "security",
+    "heartbeat": "how-it-works", "XChaCha20": "security", "rolling deploy": "services",
+    "zero downtime": "services", "canary": "services", "blue green": "services", "java": "api",
+    "high availability": "how-it-works",
 }
 
 
@@ -56,6 +58,42 @@ class SiteTest(unittest.TestCase):
         pages = {f"{page.stem}.html" for page in (TOP / "src/manual").glob("*.md")}
         self.assertEqual(set(links), pages - {"README.html"})
 
+    def test_a_search_box_is_on_the_first_screen(self) -> None:
+        self.addCleanup(self.browser.show)
+        for width, page in (390, "start"), (390, "search"), (1200, "start"):
+            with self.subTest(width=width, page=page):
+                self.browser.show(width=width)
+                self.open(f"{page}.html")
+                self.assertTrue(self.browser.wait(
+                    "[...document.getElementsByName('q')].filter((box) => {"
+                    "  const { x, y } = box.getBoundingClientRect();"
+                    "  return document.elementFromPoint(x + 60, y + 10) === box;"
+                    "}).length === 1"))
+
+    def test_a_button_switches_to_dark_mode(self) -> None:
+        self.browser.show()
+        self.open("start.html")
+        self.addCleanup(self.browser.run, "localStorage.clear()")
+        self.browser.run("document.querySelector('.theme-toggle').click()")
+        self.assertEqual(self.browser.run("document.body.dataset.theme"), "dark")
+
+    def test_the_colors_follow_the_system(self) -> None:
+        self.addCleanup(self.browser.show)
+        for scheme in "light", "dark":
+            self.browser.show(scheme=scheme)
+            self.open("start.html")
+            color = self.browser.run("getComputedStyle(document.body).backgroundColor")
+            self.assertEqual(color == "rgb(255, 255, 255)", scheme == "light", color)
+
+    def test_a_button_copies_a_block(self) -> None:
+        self.open("start.html")
+        self.assertTrue(self.browser.wait("!!document.querySelector('.copybtn')"))
+        self.browser.run("document.oncopy = (event) => { window.copied = event.target.value; }")
+        self.browser.call("Runtime.evaluate", userGesture=True,
+                          expression="document.querySelector('.copybtn').click()")
+        self.assertEqual(self.browser.run("window.copied"),
+                         self.browser.run("document.querySelector('pre').innerText.trimEnd()"))
+
     def test_pages_load_only_local_files_and_fit_a_phone(self):
         self.browser.show(width=390)
         self.addCleanup(self.browser.show)
@@ -63,8 +101,8 @@ class SiteTest(unittest.TestCase):
             with self.subTest(page):
                 self.open(f"{page}.html")
                 requests = self.browser.happened("Network.requestWillBeSent")
-                self.assertEqual({each["request"]["url"].split(":")[0] for each in requests},
-                                 {"file"})
+                schemes = {each["request"]["url"].split(":")[0] for each in requests}
+                self.assertEqual(schemes - {"data"}, {"file"})
                 self.assertEqual(self.browser.complaints(), [])
                 self.assertEqual(self.browser.run("document.documentElement.scrollWidth"),
                                  self.browser.run("document.documentElement.clientWidth"))

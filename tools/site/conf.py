@@ -7,7 +7,7 @@ from pygments.lexers.special import TextLexer
 
 project = "Muster"
 root_doc = "README"
-extensions = ["myst_parser"]
+extensions = ["myst_parser", "sphinx_copybutton"]
 myst_heading_anchors = 4
 # Quotes and dashes in the text must stay as they are typed into a shell.
 smartquotes = False
@@ -15,14 +15,14 @@ smartquotes = False
 suppress_warnings = ["misc.highlighting_failure"]
 
 html_title = "Muster manual"
-html_theme = "alabaster"
-html_theme_options = {"page_width": "1100px", "sidebar_width": "260px", "show_powered_by": False}
-html_sidebars = {"**": ["about.html", "searchbox.html", "navigation.html"]}
+html_theme = "furo"
+templates_path = ["templates"]
 html_static_path = ["manual.css"]
 html_css_files = ["manual.css"]
 html_copy_source = False
 html_use_index = False
 html_show_copyright = False
+html_show_sphinx = False
 # The excerpts need fetch(), which browsers block for file:// URLs.
 html_show_search_summary = False
 
