@@ -34,7 +34,9 @@ def groups(paths: list[str]) -> list[list[str]]:
 
 
 def compiler_options(paths: list[str]) -> list[str]:
-    return _INCLUDES + (["-xc"] if paths[0].endswith(".c") else ["-xc++", "-std=c++20"])
+    """The .cpp programs use only the library's public header, which supports C++17."""
+    languages = {".c": ["-xc"], ".cpp": ["-xc++", "-std=c++17"]}
+    return _INCLUDES + languages.get(Path(paths[0]).suffix, ["-xc++", "-std=c++20"])
 
 
 def join(paths: list[str]) -> tuple[str, list[str]]:
