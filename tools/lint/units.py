@@ -27,8 +27,8 @@ _COMPILER_ERROR = re.compile(r"^(\S+\.cc):.*\[clang-diagnostic-error\]$", re.MUL
 
 
 def groups(paths: list[str]) -> list[list[str]]:
-    """Divides a unit into translation units. The .c and .cpp files are separate programs."""
-    alone = [[path] for path in paths if path.endswith((".c", ".cpp"))]
+    """Divides a unit into translation units. Fuzzers, .c and .cpp files are not joined."""
+    alone = [[path] for path in paths if path.endswith((".c", ".cpp", "_fuzz.cc"))]
     joined = [path for path in paths if [path] not in alone]
     return [joined, *alone] if joined else alone
 
