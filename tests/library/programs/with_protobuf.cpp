@@ -16,7 +16,7 @@ void UseProtobuf() {
   google::protobuf::StringValue sent, received;
   sent.set_value(std::string(100, 'x'));
   if (!received.ParseFromString(sent.SerializeAsString()) || received.value() != sent.value() ||
-      received.GetDescriptor()->name() != "StringValue") {
+      google::protobuf::StringValue::GetDescriptor()->name() != "StringValue") {
     std::puts("the program's own protobuf is broken");
     std::exit(1);
   }
