@@ -34,8 +34,10 @@ struct UserEvent {
   static constexpr size_t kKeyBytesMax = 128;
   static constexpr size_t kPayloadBytesMax = 64 * 1024;
   static constexpr size_t kValueBytesMax = size_t{1024} * 1024;  // the payload, if it is retained
-  // How long all members remember the removal of a retained value.
+  // How long all members remember the removal of a retained value, at least.
   static constexpr Duration kRemovalKeptFor = Duration::Seconds(7 * 24 * 3600);
+  // While all members have level 6, older removals are evicted only above this number.
+  static constexpr size_t kRemovalsMax = 16'384;
 
   static constexpr size_t PayloadBytesMax(bool is_retained) {
     return is_retained ? kValueBytesMax : kPayloadBytesMax;

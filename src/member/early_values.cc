@@ -2,11 +2,13 @@
 
 #include "src/base/error.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::member {
 
 core::events::SendResult EarlyValues::Send(core::events::Draft draft) {
   draft.is_early = draft.is_retained && !node_.has_all_values();
+  draft.time_us = static_cast<uint64_t>(runtime::UnixMicrosNow());
   core::events::SendResult result = node_.port->Send(std::move(draft));
   if (result.status.ok()) last_sent_ = result.sequence;
   return result;

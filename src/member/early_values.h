@@ -19,9 +19,8 @@ namespace muster::member {
 // The port for user events, with one more promise: a retained value wins over those that were sent
 // before it, also if this member had not seen them yet.
 //
-// While values are on their way, a new one takes its version from the wall clock. That is not
-// enough if a clock is wrong, or if the member did not know that it would join. So a value is sent
-// again if an earlier one replaces it before the member has caught up.
+// A value takes its version from the wall clock. That is not enough if a clock is wrong. So a value
+// is sent again if an earlier one replaces it before the member has caught up.
 class EarlyValues : public core::events::Port {
  public:
   struct Node {
@@ -41,6 +40,7 @@ class EarlyValues : public core::events::Port {
 
   core::events::SendResult Send(core::events::Draft draft) override;
   void Written(const Sequence& last) override { node_.port->Written(last); }
+  void Drain() override { node_.port->Drain(); }
   void SetBehind(bool is_behind) override { node_.port->SetBehind(is_behind); }
   std::vector<UserEventRef> retained() const override { return node_.port->retained(); }
   core::events::Stats stats() const override { return node_.port->stats(); }

@@ -47,6 +47,10 @@ void UserEvents::SetBehind(int host, bool is_behind) {
   processes_.Command(host, [&] { world_.hosts[host].events()->SetBehind(is_behind); });
 }
 
+void UserEvents::Drain(int host) {
+  processes_.Command(host, [&] { world_.hosts[host].events()->Drain(); });
+}
+
 void UserEvents::Ask(int host, std::string_view question, bool is_secret) {
   constexpr Duration kPatience = Duration::Seconds(1);
   core::asking::Port& port = *world_.hosts[host].asking();

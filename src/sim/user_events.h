@@ -52,6 +52,8 @@ class UserEvents {
                                                 std::span<const core::events::Draft> drafts);
   // As core::events::Port::SetBehind.
   void SetBehind(int host, bool is_behind);
+  // As core::events::Port::Drain.
+  void Drain(int host);
   // Asks all members, as `muster keys` does. They count it in SimHost::questions.
   void Ask(int host, std::string_view question, bool is_secret);
   const core::events::Port& port(int host) const { return *world_.hosts[host].events(); }

@@ -15,9 +15,10 @@ enum class Level : uint8_t {
   kThird = 3,   // makes a member's new set of services from the old set and a change
   kFourth = 4,  // knows services with an address of their own, bundles of events, and queries
   kFifth = 5,   // compares marks as a tree, and needs no removal for the services of a dead member
+  kSixth = 6,   // keeps removals of retained values, and says whether its set is complete
 };
 // The level of this version. Later versions count as this, too.
-inline constexpr Level kOwnLevel = Level::kFifth;
+inline constexpr Level kOwnLevel = Level::kSixth;
 
 // Unknown attributes have the lowest level.
 Level LevelOf(const Attributes& attributes);

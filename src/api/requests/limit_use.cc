@@ -26,7 +26,7 @@ std::vector<LimitUse> LimitUses(const Context& context) {
       {"retained_keys", "retained keys", events.retained_keys, events.keys_max, remove_value},
       {"retained_bytes", "bytes of retained values", events.retained_bytes,
        events.retained_bytes_max, remove_value},
-      {"removed_keys", "removed retained keys (each is remembered for a week)", events.removed_keys,
+      {"removed_keys", "retained keys that were removed within a week", events.removed_keys,
        events.removed_keys_max, "reuse existing event keys instead of new ones"},
       {"cursors", "cursors", static_cast<size_t>(cursors), UserEvents::kCursorsMax,
        "list the cursors with 'muster cursors list', and remove unused ones with 'muster cursors "

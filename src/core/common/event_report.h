@@ -27,7 +27,8 @@ struct EventReport {
   Kind kind = Kind::kEvent;
   UserEventRef event = nullptr;
   // kEvent: false if a newer value of its key is there already. Users do not see the event, but
-  // other members may still need it.
+  // other members may still need it. kValue: false for an old removal that replaces no value. The
+  // host stores it, but users do not see it.
   bool is_shown = true;
   // kGap: later events of the sender have come already, so `last` is not its last one.
   bool is_bypassed = false;

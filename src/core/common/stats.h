@@ -71,16 +71,14 @@ struct Doubt {
 struct Proof {
   TimePoint at;           // zero: there was none; progress in a repair counts, too
   bool is_whole = false;  // it has had all that a peer had, since the last meeting
+  // A peer listed a retained value during the initial synchronization, and it has not arrived.
+  bool lacks_values = false;
 };
 
 // What this member has seen of its own place in the cluster.
 struct Proofs {
-  // A member that has run for so long has caught up.
-  static constexpr Duration kSettled = Duration::Seconds(10);
-
   TimePoint started;  // this run
-  // The last *meeting*: the first company of this run, its first settled member, or a join to
-  // members that it did not have.
+  // The last *meeting*: the first company of this run, or a join to members that it did not have.
   TimePoint met_at = TimePoint::Never();
   HostId welcomed_by;  // at that meeting; zero: the other member came to this one
   // Since when evidence can be expected: this member is up, and another one is alive.

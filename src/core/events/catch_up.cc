@@ -5,55 +5,45 @@
 
 namespace muster::core::events {
 
-// ---- The witness ----
+// ---- The initial synchronization ----
 
-bool CatchUp::Believes(const Source& peer) {
-  if (is_whole()) return true;
-  NoticeMeeting();
-  // The witness may have restarted with us, and was only settled in an old record.
-  return peer.sender == witness_ && peer.epoch <= witness_epoch_;
+bool CatchUp::is_whole() const {
+  if (!is_current() || !sync_.has_matched) return false;
+  return sync_.is_final || (sync_.matched.size() >= std::min(view_.others_up(), kMatchesMax) &&
+                            UnmatchedSponsor() == nullptr);
 }
 
 void CatchUp::NoticeMeeting() {
-  const MemberView* witness = is_whole() ? nullptr : view_.Find(witness_);
-  const bool has_restarted = witness != nullptr && witness->incarnation.epoch() != witness_epoch_;
-  if (std::exchange(met_at_, turn_.proofs.met_at) == turn_.proofs.met_at && !has_restarted) return;
-  audit_ = Audit::kNone;
-  owed_.clear();
+  if (is_current()) return;
+  sync_ = {.met_at = turn_.proofs.met_at};
+  audit_.reset();
   unanswered_ = 0;
-  ChooseWitness();
 }
 
-// The first settled member, beginning with the one that has admitted us. If none is, the eldest.
-void CatchUp::ChooseWitness() {
-  const size_t others = view_.others_up();
-  const MemberView* door = view_.FindOther(turn_.proofs.welcomed_by);
-  const MemberView* best = door != nullptr && others <= kFewMembers ? door : NextPeer();
-  for (size_t i = 0; i < std::min(others, kFewMembers) && best && !IsSettled(*best); ++i) {
-    const MemberView* other = NextPeer();
-    if (other != nullptr && other->attributes().boot < best->attributes().boot) best = other;
-  }
-  SetWitness(best);
+void CatchUp::Finish() { sync_ = {.met_at = sync_.met_at, .is_final = true, .has_matched = true}; }
+
+TimePoint CatchUp::complete_at() const {
+  if (sync_.is_final || !is_whole()) return TimePoint::Never();
+  return std::max(sync_.met_at + kDiscoveryTime, turn_.now);
 }
 
-void CatchUp::SetWitness(const MemberView* member) {
-  witness_ = member == nullptr ? HostId() : member->id();
-  witness_epoch_ = member == nullptr ? 0 : member->incarnation.epoch();
+void CatchUp::Run() {
+  if (turn_.now >= complete_at()) Finish();
 }
 
-const MemberView* CatchUp::NextPeer() {
-  const MemberTable& table = view_.table();
-  for (size_t i = 1; i < table.size(); ++i) {
-    const MemberView& member = table[1 + ++place_ % (table.size() - 1)];
-    if (member.state == wire::State::kAlive && !member.is_nameless()) return &member;
-  }
-  return nullptr;
+void CatchUp::OnMember(const HostId& id) {
+  if (!sync_.matched.contains(id)) return;
+  const MemberView* const member = view_.Find(id);
+  if (member == nullptr || !member->is_up()) sync_.matched.erase(id);
 }
 
-bool CatchUp::IsSettled(const MemberView& member) const {
-  const uint64_t now_us =
-      turn_.identity.attributes.boot + static_cast<uint64_t>((turn_.now - turn_.started).micros());
-  return member.attributes().boot + static_cast<uint64_t>(kSettled.micros()) <= now_us;
+bool CatchUp::NeedsMatch(const HostId& peer) const {
+  return !sync_.is_final && !sync_.matched.contains(peer);
+}
+
+const MemberView* CatchUp::UnmatchedSponsor() const {
+  const MemberView* const member = view_.FindOther(turn_.proofs.welcomed_by);
+  return member != nullptr && member->is_up() && NeedsMatch(member->id()) ? member : nullptr;
 }
 
 bool CatchUp::IsAlive(const HostId& id) const {
@@ -64,78 +54,132 @@ bool CatchUp::IsAlive(const HostId& id) const {
 // ---- Evidence ----
 
 bool CatchUp::IsInDebt() const {
-  return audit_ == Audit::kFetching && IsAlive(auditor_) &&
-         view_.Find(auditor_)->attributes().boot == auditors_boot_;
+  return audit_ && audit_->is_listed && IsAlive(audit_->peer.id) &&
+         view_.Find(audit_->peer.id)->attributes().boot == audit_->peer.boot;
 }
 
 void CatchUp::OnMatch(const HostId& peer) {
-  if (turn_.now < turn_.proofs.counts_from && is_whole()) return;
-  if (peer != auditor_ && IsInDebt()) return;  // that peer lacks the same
-  matched_at_ = evidence_at_ = turn_.now;
-  unanswered_ = 0;
-  if (std::exchange(audit_, Audit::kNone) != Audit::kNone) owed_.clear();
+  NoticeMeeting();
+  const MemberView* const member = view_.FindOther(peer);
+  if (member == nullptr || (turn_.now < turn_.proofs.counts_from && is_whole())) return;
+  const Process process = {peer, member->attributes().boot};
+  const bool is_audited = audit_ && audit_->peer == process;
+  if (!is_audited && IsInDebt()) return;  // that peer lacks the same
+  const bool is_peer_complete = is_audited && audit_->is_peer_complete;
+  if (is_audited || sync_.is_final) audit_.reset();  // `peer` may have pointed into it
+  evidence_at_ = turn_.now;
+  // That process no longer has these values itself, for example because it has archived them.
+  absl::erase_if(missing_, [&](const auto& each) { return each.second.holder == process; });
+
+  if (!sync_.is_final && !sync_.met_at.is_never()) {
+    // An older agent cannot say whether it is complete.
+    const bool is_older = member->level() < wire::Level::kSixth && member->is_up();
+    if (is_peer_complete || (is_older && turn_.now >= sync_.met_at + kDiscoveryTime)) {
+      Finish();
+    } else if (member->is_up() && NeedsMatch(process.id)) {
+      sync_.matched.insert(process.id);
+      sync_.has_matched = true;
+      if (process.id == sync_.asked) sync_.is_next_due = true;
+    }
+  }
+  if (sync_.is_next_due || is_whole()) unanswered_ = 0;
 }
 
 // No new audit replaces one that is stuck. Otherwise other traffic would hide what never arrives.
-void CatchUp::BeginList(const HostId& peer, bool is_first) {
-  if (audit_ != Audit::kFetching) unanswered_ = 0;
-  if (!is_first || IsInDebt() || !view_.Has(peer)) return;
-  audit_ = Audit::kListing;
-  auditor_ = peer;
-  auditors_boot_ = view_.Find(peer)->attributes().boot;
-  owed_.clear();
+void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete) {
+  if (IsInDebt() || !view_.Has(peer)) return;
+  if (NeedsMatch(peer)) unanswered_ = 0;
+  if (is_first)
+    audit_ = Audit{{peer, view_.Find(peer)->attributes().boot}, is_peer_complete, false, {}};
 }
 
 void CatchUp::Owe(const Mark& mark) {
-  if (audit_ == Audit::kListing) owed_[mark.subject] = mark.latest;
+  if (!audit_ || audit_->is_listed) return;
+  audit_->owed[mark.subject] = mark.latest;
+  if (values_outlive_holders_ && mark.is_value && !is_whole()) {
+    missing_.try_emplace(mark.subject, MissingValue{mark.latest, audit_->peer});
+  }
 }
 
 void CatchUp::EndList(bool is_last) {
-  if (audit_ != Audit::kListing) return;
-  evidence_at_ = turn_.now;
-  if (!is_last) return;
-  audit_ = Audit::kFetching;
-  if (owed_.empty()) OnMatch(auditor_);
+  if (!audit_ || audit_->is_listed) return;
+  evidence_at_ = progress_at_ = turn_.now;
+  audit_->is_listed = is_last;
+  if (is_last && audit_->owed.empty()) OnMatch(audit_->peer.id);
 }
 
 void CatchUp::OnMark(const HostId& subject, const Sequence& latest) {
   NoticeMeeting();
-  const Sequence* owed = owed_.Find(subject);
+  const auto missing = missing_.find(subject);
+  if (missing != missing_.end() && latest >= missing->second.rank) missing_.erase(missing);
+  const Sequence* owed = audit_ ? audit_->owed.Find(subject) : nullptr;
   if (owed == nullptr) return;
-  evidence_at_ = turn_.now;
-  if (latest >= *owed) owed_.Erase(subject);
-  if (audit_ == Audit::kFetching && owed_.empty()) OnMatch(auditor_);
+  evidence_at_ = progress_at_ = turn_.now;
+  if (latest >= *owed) audit_->owed.Erase(subject);
+  if (audit_->is_listed && audit_->owed.empty()) OnMatch(audit_->peer.id);
 }
 
-// ---- Questions ----
+// ---- Requests ----
+
+void CatchUp::OnAsk(const HostId& peer) {
+  NoticeMeeting();
+  sync_.asked = peer;
+}
+
+bool CatchUp::Accepts(const HostId& peer) const {
+  return is_current() && (sync_.is_final || peer == sync_.asked);
+}
 
 TimePoint CatchUp::ask_at() const {
   const Proofs& proofs = turn_.proofs;
   const bool is_due = !proofs.due_since.is_never();
-  // Away or on probation, it owes no evidence. But until it is whole, it believes only its witness.
+  // A member that is away or on probation needs no evidence, except to become whole.
   const bool is_apart = turn_.mode == Turn::Mode::kAway || turn_.mode == Turn::Mode::kOnProbation;
   if (!is_due && (!is_apart || is_whole() || view_.others_up() == 0)) return TimePoint::Never();
   const Duration period = turn_.options.period;
-  const TimePoint last =
-      std::max({evidence_at_, is_due ? proofs.due_since : TimePoint(), proofs.met_at});
-  if (is_whole()) return std::max(last + period * kPeriodsUntilAsk, asked_at_ + period);
-  const int tries = met_at_ == proofs.met_at ? std::min(unanswered_, 2 * kTriesPerWitness) : 0;
-  return std::max(last, asked_at_) + std::min(kFirstPatience * (int64_t{1} << tries), period);
+  const TimePoint since = std::max(is_due ? proofs.due_since : TimePoint(), proofs.met_at);
+  if (is_whole()) {
+    return std::max(std::max(since, evidence_at_) + period * kPeriodsUntilAsk, asked_at_ + period);
+  }
+  if (is_current() && sync_.is_next_due) return turn_.now;
+  const int tries = is_current() ? std::min(unanswered_, 2 * kTriesPerPeer) : 0;
+  return std::max({since, progress_at_, asked_at_}) +
+         std::min(kFirstPatience * (int64_t{1} << tries), period);
 }
 
 const MemberView* CatchUp::TakeAsk() {
   NoticeMeeting();
   asked_at_ = turn_.now;
-  if (++unanswered_ <= kTriesPerWitness && !is_whole() && IsAlive(witness_)) {
-    return view_.Find(witness_);
+  sync_.is_next_due = false;
+  if (is_whole()) return NextPeer();
+  const MemberView* peer = nullptr;
+  if (++unanswered_ <= kTriesPerPeer) {
+    const bool repeats = IsAlive(sync_.asked) && NeedsMatch(sync_.asked);
+    peer = repeats ? view_.Find(sync_.asked) : NextUnmatched();
+  } else if (unanswered_ % 2 == 0) {
+    peer = NextPeer(true);
   }
-  const MemberView* peer = NextPeer();
-  // A peer that has just started may lack the same as we do, so it replaces no slow settled one.
-  const MemberView* witness = is_whole() ? nullptr : view_.FindOther(witness_);
-  const bool is_worth_waiting = witness != nullptr && witness->is_up() && IsSettled(*witness);
-  if (is_worth_waiting && peer != nullptr && !IsSettled(*peer)) return witness;
-  if (peer != nullptr) SetWitness(peer);
-  return peer;
+  // A peer that was matched earlier may have become complete.
+  return peer != nullptr ? peer : NextPeer();
+}
+
+// In a large cluster, the sponsor comes last, so that a mass start does not fetch everything there.
+const MemberView* CatchUp::NextUnmatched() {
+  const MemberView* const sponsor = UnmatchedSponsor();
+  const bool is_its_turn = view_.others_up() <= kMatchesMax ? sync_.asked.is_zero()
+                                                            : sync_.matched.size() >= kMatchesMax;
+  return sponsor != nullptr && is_its_turn ? sponsor : NextPeer(true);
+}
+
+const MemberView* CatchUp::NextPeer(bool only_unmatched) {
+  const MemberTable& table = view_.table();
+  size_t& place = places_[only_unmatched ? 1 : 0];
+  for (size_t i = 1; i < table.size(); ++i) {
+    const MemberView& member = table[1 + ++place % (table.size() - 1)];
+    if (member.state != wire::State::kAlive || member.is_nameless()) continue;
+    if (!only_unmatched || NeedsMatch(member.id())) return &member;
+  }
+  return nullptr;
 }
 
 }  // namespace muster::core::events

@@ -2,7 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
@@ -15,77 +18,114 @@
 
 namespace muster::core::events {
 
-// Finds out whether this member has had all that its peers have (CATCH_UP.md). An equal digest
-// shows that. Under steady traffic there may be none. Then an *audit* does: a peer lists all marks
-// that differ, and this member reaches each of them.
+// Determines whether this member has everything that its peers have (CATCH_UP.md). It has *matched*
+// a peer if their digests are equal, or after an *audit*: the peer has listed all marks that
+// differ, and this member has reached each of them. The caller sends the requests.
 class CatchUp {
  public:
-  // Without evidence for so many periods, a peer is asked. Probes over TCP carry no digests.
+  // Without evidence for this many periods, a peer is asked. Probes over TCP carry no digests.
   static constexpr int64_t kPeriodsUntilAsk = 5;
-  // A member that has run for so long is taken to have caught up itself.
-  static constexpr Duration kSettled = Proofs::kSettled;
-  // In a larger cluster, a mass start must not burden one member.
-  static constexpr size_t kFewMembers = 64;
-  // After a meeting, a witness gets this long to answer. The time doubles up to a period.
+  // This long after a meeting, the members that can be reached are expected to be in the list.
+  static constexpr Duration kDiscoveryTime = Duration::Seconds(10);
+  // If no peer is complete, at most this many must be matched.
+  static constexpr size_t kMatchesMax = 64;
+  // The first timeout of a request after a meeting. It doubles up to a period.
   static constexpr Duration kFirstPatience = Duration::Millis(25);
-  static constexpr int kTriesPerWitness = 5;
+  static constexpr int kTriesPerPeer = 5;
 
-  CatchUp(const Turn& turn, const View& view) : turn_(turn), view_(view) {}
+  // `values_outlive_holders` is false for services, which end with their member.
+  CatchUp(const Turn& turn, const View& view, bool values_outlive_holders)
+      : turn_(turn), view_(view), values_outlive_holders_(values_outlive_holders) {}
 
-  Proof proof() const { return {evidence_at_, is_whole()}; }
-  bool is_whole() const { return matched_at_ >= turn_.proofs.met_at; }
-  // After a meeting, only one *witness* counts: two newcomers would agree with each other.
-  bool Believes(const Source& peer);
+  Proof proof() const { return {evidence_at_, is_whole(), !missing_.empty()}; }
+  // Whether users may rely on the set. Unless it is complete, a new member can revoke that.
+  bool is_whole() const;
+  // Whether peers may rely on the set.
+  bool is_complete() const { return is_current() && sync_.is_final && missing_.empty(); }
 
-  // ---- Of a peer that it believes ----
+  void OnMember(const HostId& id);
+  void OnAsk(const HostId& peer);
+  // Whether a list of this peer counts. A list does not say which page it is, so during the initial
+  // synchronization, only that of the last peer asked does.
+  bool Accepts(const HostId& peer) const;
+
   void OnMatch(const HostId& peer);
-  // One list of an audit: BeginList, Owe for each mark that we lack, EndList.
-  void BeginList(const HostId& peer, bool is_first);
+  // For each list of an audit, call BeginList, Owe for each mark that we lack, and EndList.
+  void BeginList(const HostId& peer, bool is_first, bool is_peer_complete);
   void Owe(const Mark& mark);
   void EndList(bool is_last);
   // Values arrive in bulk.
   void OnProgress() {
-    evidence_at_ = turn_.now;
+    evidence_at_ = progress_at_ = turn_.now;
     unanswered_ = 0;
   }
-
   // Our mark of this subject has moved.
   void OnMark(const HostId& subject, const Sequence& latest);
 
-  // When a peer must be asked, because no evidence comes by itself.
+  // When a peer must be asked, because no evidence arrives unrequested.
   TimePoint ask_at() const;
-  // The peer to ask now. Null: there is none.
+  // Returns the peer to ask now, or null if there is none.
   const MemberView* TakeAsk();
-  // That peer is not asked yet, so it is not silent.
+  // That peer was not asked after all, so its timeout must not grow.
   void Postpone() { unanswered_ = 0; }
 
- private:
-  enum class Audit : uint8_t { kNone, kListing, kFetching };
+  // When Run() makes a whole set complete.
+  TimePoint complete_at() const;
+  void Run();
 
+ private:
+  // One agent process of a member.
+  struct Process {
+    HostId id;
+    uint64_t boot;
+    friend bool operator==(const Process&, const Process&) = default;
+  };
+  // The initial synchronization, which starts again at each meeting.
+  struct Sync {
+    TimePoint met_at = TimePoint::Never();
+    bool is_final = false;
+    bool has_matched = false;
+    bool is_next_due = false;              // the last peer asked is matched
+    HostId asked = {};                     // the last peer asked
+    absl::btree_set<HostId> matched = {};  // only members that are up
+  };
+  struct Audit {
+    Process peer;
+    bool is_peer_complete;  // at its first list
+    bool is_listed;
+    LookupMap<HostId, Sequence> owed;  // by subject
+  };
+  struct MissingValue {
+    Sequence rank;
+    Process holder;
+  };
+
+  bool is_current() const { return sync_.met_at == turn_.proofs.met_at; }
   void NoticeMeeting();
-  void ChooseWitness();
-  void SetWitness(const MemberView* member);
+  void Finish();
+  bool NeedsMatch(const HostId& peer) const;
+  // The member that has admitted this one, if it is up and not matched yet.
+  const MemberView* UnmatchedSponsor() const;
+  const MemberView* NextUnmatched();
   // The live member that comes next in the table, in a circle.
-  const MemberView* NextPeer();
-  // A run of a live member has marks that we have not reached.
+  const MemberView* NextPeer(bool only_unmatched = false);
+  // Whether a live process has listed marks that we have not reached.
   bool IsInDebt() const;
-  bool IsSettled(const MemberView& member) const;
   bool IsAlive(const HostId& id) const;
 
   const Turn& turn_;
   const View& view_;
-  TimePoint matched_at_;
+  const bool values_outlive_holders_;
   TimePoint evidence_at_;
-  TimePoint met_at_ = TimePoint::Never();  // the meeting that the fields below belong to
-  uint64_t witness_epoch_ = 0;             // when it was chosen
-  HostId witness_;
-  size_t place_ = turn_.self_tag();  // of NextPeer()
+  Sync sync_;
+  std::optional<Audit> audit_;
+  // The values that an initial synchronization has not received, by subject. They outlast audits.
+  absl::btree_map<HostId, MissingValue> missing_;
+
+  size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};  // of NextPeer(), by its argument
   TimePoint asked_at_;
+  TimePoint progress_at_;  // of an audit or a transfer
   int unanswered_ = 0;
-  Audit audit_ = Audit::kNone;
-  HostId auditor_;  // the peer whose marks are owed
-  uint64_t auditors_boot_ = 0;
-  LookupMap<HostId, Sequence> owed_;  // by subject
 };
 
 }  // namespace muster::core::events

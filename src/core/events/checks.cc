@@ -20,6 +20,7 @@ void Checks::OnNews(const HostId& subject) {
 }
 
 void Checks::Run() {
+  catch_up_.Run();
   walk_.Run();
   transfer_.Run();
   if (turn_.now >= ask_at()) {
@@ -50,17 +51,20 @@ void Checks::Run() {
 }
 
 void Checks::OnDigest(const Source& source, uint32_t theirs) {
-  if (!catch_up_.Believes(source)) return;
   // An ack also lacks the digest if the peer has not proved our source yet, as behind a NAT.
   const bool may_be_hidden = theirs == 0 && source.answered;
   if (may_be_hidden && !(catch_up_.is_whole() && marks_.empty())) return;
   if (theirs == 0 || theirs == marks_.digest()) return catch_up_.OnMatch(source.sender);
+  // Another question would discard the response that the initial synchronization waits for.
+  if (!catch_up_.is_whole() && !catch_up_.Accepts(source.sender)) return;
   if (turn_.now >= next_ask_ || theirs == Guest::kUnknownDigest)
     SendAsk(source.sender, source.from);
 }
 
 void Checks::SendAsk(const HostId& peer, const Address& to) {
   if (is_busy()) return;
+  if (!catch_up_.Accepts(peer)) asked_until_ = 0;
+  catch_up_.OnAsk(peer);
   next_ask_ = turn_.now + mailer_.hop_time() * kHopsBetweenAsks;
   const bool is_large = tools_.view.table().size() > kFewMembers || marks_.size() > kFewMarks;
   if (is_large && tools_.view.LevelOf(peer) >= wire::Level::kFifth) {
@@ -77,13 +81,14 @@ void Checks::SendAsk(const HostId& peer, const Address& to) {
 bool Checks::OnTreeAnswer(const Source& source, const TreeAnswer& answer) {
   if (!walk_.Awaits(source.sender, answer)) return false;
   const bool is_first = answer.prefix.depth == 0;
-  if (!catch_up_.Believes(source) ||
+  if (!catch_up_.Accepts(source.sender) ||
       (is_first && only_values_ && transfer_.Begin(source.sender, answer.total))) {
     walk_.Stop();
     return false;
   }
   walk_.Descend(answer);
-  Audit(source.sender, answer.marks, is_first, !walk_.is_active());
+  catch_up_.BeginList(source.sender, is_first, answer.is_complete);
+  Audit(answer.marks, !walk_.is_active());
   next_ask_ = turn_.now + kPause;
   if (!walk_.is_active()) transfer_.Reset();
   return true;
@@ -106,9 +111,10 @@ void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
     if (!is_news) OnDigest(source, list.digest);
     return;
   }
-  if (is_busy() || !catch_up_.Believes(source)) return;
+  if (is_busy() || !catch_up_.Accepts(source.sender)) return;
   const bool has_more = list.marks.size() == kMarksMax;
-  Audit(source.sender, list.marks, asked_until_ == 0, !has_more);
+  catch_up_.BeginList(source.sender, asked_until_ == 0, list.is_complete);
+  Audit(list.marks, !has_more);
   asked_until_ = has_more ? list.marks.back().subject.hi : 0;
   if (has_more && (is_news || !catch_up_.is_whole() || lists_.Take(turn_.now, 1))) {
     SendAsk(source.sender, source.from);
@@ -117,15 +123,15 @@ void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
   }
 }
 
-void Checks::Audit(const HostId& peer, const std::vector<Mark>& marks, bool is_first,
-                   bool is_last) {
-  catch_up_.BeginList(peer, is_first);
+void Checks::Audit(const std::vector<Mark>& marks, bool is_last) {
+  const bool may_expire = only_values_ || tools_.view.table().level() < wire::Level::kSixth;
   for (const Mark& mark : marks) {
     // A branch has nothing to fetch, and nobody takes what the others will forget soon. The mark of
     // an old value looks like that of an old removal, which is forgotten within two hours.
     const Duration overdue = turn_.now - kMemory - mark.sent_at;
-    const bool is_void = mark.is_value ? overdue > Duration() && overdue < kForgottenWithin
-                                       : overdue > Duration() || ForkOf(mark.subject);
+    const bool is_void = mark.is_value
+                             ? may_expire && overdue > Duration() && overdue < kForgottenWithin
+                             : overdue > Duration() || ForkOf(mark.subject);
     if (!is_void && marks_.LatestOf(mark.subject) < mark.latest) catch_up_.Owe(mark);
   }
   catch_up_.EndList(is_last);
@@ -133,7 +139,16 @@ void Checks::Audit(const HostId& peer, const std::vector<Mark>& marks, bool is_f
 
 void Checks::OnAsk(const Source& source, const Ask& ask) {
   const auto is_hidden = [&](const Mark& mark) { return IsHidden(mark, source.sender); };
-  mailer_.Send(source.from, MarkList{0, marks_.Differing(ask, is_hidden)});
+  // Level 1 drops a message with an unknown field.
+  const bool is_complete =
+      catch_up_.is_complete() && tools_.view.LevelOf(source.sender) > wire::Level::kFirst;
+  mailer_.Send(source.from, MarkList{0, marks_.Differing(ask, is_hidden), is_complete});
+}
+
+void Checks::OnTreeAsk(const Source& source, const TreeAsk& ask) {
+  TreeAnswer answer = marks_.Compare(ask);
+  answer.is_complete = catch_up_.is_complete();
+  mailer_.Send(source.from, answer);
 }
 
 bool Checks::IsHidden(const Mark& mark, const HostId& reader) const {

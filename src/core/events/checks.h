@@ -55,7 +55,7 @@ class Checks {
         roster_(*roster),
         marks_(marks),
         retained_(retained),
-        catch_up_(tools.turn, tools.view),
+        catch_up_(tools.turn, tools.view, !only_values),
         walk_(tools.turn, mailer, marks),
         transfer_(tools, marks, retained),
         only_values_(only_values) {}
@@ -68,13 +68,17 @@ class Checks {
   // `is_news`: we lack something in the list.
   void OnMarks(const Source& source, const MarkList& list, bool is_news);
   void OnAsk(const Source& source, const Ask& ask);
+  void OnTreeAsk(const Source& source, const TreeAsk& ask);
+  void OnMember(const HostId& id) { catch_up_.OnMember(id); }
   // False: its marks must not be pulled.
   bool OnTreeAnswer(const Source& source, const TreeAnswer& answer);
   // False: the stream ends. `values` gets those that the frame has brought.
   bool OnFrame(StreamId stream, std::string_view body, std::vector<UserEventRef>* values);
   Proof proof() const { return catch_up_.proof(); }
 
-  TimePoint next() const { return std::min({check_at_, ask_at(), walk_.next(), transfer_.next()}); }
+  TimePoint next() const {
+    return std::min({check_at_, ask_at(), catch_up_.complete_at(), walk_.next(), transfer_.next()});
+  }
   void Run();
 
  private:
@@ -84,7 +88,7 @@ class Checks {
   bool is_busy() const { return walk_.is_active() || transfer_.is_active(); }
   TimePoint ask_at() const { return is_busy() ? TimePoint::Never() : catch_up_.ask_at(); }
   void SendAsk(const HostId& peer, const Address& to);
-  void Audit(const HostId& peer, const std::vector<Mark>& marks, bool is_first, bool is_last);
+  void Audit(const std::vector<Mark>& marks, bool is_last);
   // A member does not hear of a value that it cannot read. It would pull it again and again.
   bool IsHidden(const Mark& mark, const HostId& reader) const;
 

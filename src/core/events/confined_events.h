@@ -28,6 +28,7 @@ class ConfinedEvents : public Guest, public Port, public Confinement {
   // ---- Port ----
   SendResult Send(Draft draft) override;
   void Written(const Sequence& last) override;
+  void Drain() override { events_->Drain(); }
   void SetBehind(bool is_behind) override { events_->SetBehind(is_behind); }
   std::vector<UserEventRef> retained() const override { return events_->retained(); }
   Stats stats() const override { return events_->stats(); }

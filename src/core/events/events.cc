@@ -54,9 +54,10 @@ Events::Events(const GuestTools& tools, const Start& start)
       branches_(tools, marks_, history_, outgoing_, &mark_keeper_, &stats_),
       delivery_(tools, only_values_,
                 {marks_, history_, outgoing_, pulls_, mark_keeper_, values_, branches_, stats_}),
+      handoff_(&turn_, &mailer_, &roster_, marks_),
       publisher_(tools, only_values_,
                  {history_, retained_, mailer_, roster_, outgoing_, receipts_, spreader_,
-                  confirmations_, values_, delivery_, stats_}) {
+                  confirmations_, values_, delivery_, handoff_, stats_}) {
   history_.Confirm(turn_.identity.id, Sequence());
   if (only_values_) history_.IgnoreDrops();
   for (const UserEventRef& event : start.history) {
@@ -82,6 +83,8 @@ Stats Events::stats() const {
   stats.history_events = history_.size();
   stats.history_bytes = history_.bytes();
   retained_.AddTo(&stats);
+  stats.keeps_removals = mark_keeper_.keeps_removals();
+  stats.has_undelivered = handoff_.has_undelivered();
   return stats;
 }
 
@@ -105,6 +108,7 @@ bool Events::OnFrame(StreamId stream, std::string_view body) {
 void Events::OnMember(const HostId& id) {
   roster_.OnMember(id);
   mark_keeper_.OnMember(id);
+  checks_.OnMember(id);
 }
 
 bool Events::Dispatch(const Source& source, std::string_view body) {
@@ -115,8 +119,9 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
     case Have::kKind:
       return ReadMessage<Have>(now, body, [&](const Have& m) { OnHave(source, m); });
     case Answer::kKind:
-      return ReadMessage<Answer>(now, body,
-                                 [&](const Answer& m) { spreader_.OnAnswer(source, m); });
+      return ReadMessage<Answer>(now, body, [&](const Answer& m) {
+        if (const UserEventRef event = spreader_.OnAnswer(source, m)) handoff_.OnReceived(*event);
+      });
     case MarkList::kKind:
       return ReadMessage<MarkList>(now, body, [&](const MarkList& m) { OnMarks(source, m); });
     case Ask::kKind:
@@ -131,11 +136,13 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
     case BundleHave::kKind:
       return ReadMessage<BundleHave>(now, body, [&](const Have& m) { OnBundleHave(source, m); });
     case Position::kKind:
-      return ReadMessage<Position>(
-          now, body, [&](const Position& m) { confirmations_.OnPosition(source, m); });
+      return ReadMessage<Position>(now, body, [&](const Position& m) {
+        confirmations_.OnPosition(source, m);
+        handoff_.OnPosition(m.latest);
+      });
     case TreeAsk::kKind:
-      return ReadMessage<TreeAsk>(
-          now, body, [&](const TreeAsk& m) { mailer_.Send(source.from, marks_.Compare(m)); });
+      return ReadMessage<TreeAsk>(now, body,
+                                  [&](const TreeAsk& m) { checks_.OnTreeAsk(source, m); });
     case TreeAnswer::kKind:
       return ReadMessage<TreeAnswer>(now, body, [&](const TreeAnswer& m) {
         if (checks_.OnTreeAnswer(source, m)) delivery_.WantLacking(source, m.marks);
@@ -241,6 +248,7 @@ void Events::OnPoll(const Source& source, const Mark& sent) {
 void Events::OnMarks(const Source& source, const MarkList& list) {
   if (list.digest == MarkList::kPoll && list.marks.size() == 1)
     return OnPoll(source, list.marks[0]);
+  handoff_.OnMarks(list.marks);
   checks_.OnMarks(source, list, delivery_.WantLacking(source, list.marks));
 }
 
@@ -249,7 +257,7 @@ void Events::OnMarks(const Source& source, const MarkList& list) {
 TimePoint Events::next() const {
   if (publisher_.MustTell()) return turn_.now;
   return std::min({publisher_.next(), spreader_.next(), pulls_.next(), checks_.next(),
-                   mark_keeper_.next(), values_.next()});
+                   mark_keeper_.next(), handoff_.next()});
 }
 
 void Events::Run() {
@@ -259,7 +267,7 @@ void Events::Run() {
   pulls_.Run();
   checks_.Run();
   mark_keeper_.Run();
-  values_.Run();
+  handoff_.Run();
   publisher_.Pump();
 }
 

@@ -12,6 +12,7 @@
 #include "src/core/events/checks.h"
 #include "src/core/events/confirmations.h"
 #include "src/core/events/delivery.h"
+#include "src/core/events/handoff.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/mark_keeper.h"
@@ -37,6 +38,7 @@ class Events : public Guest, public Port {
   // ---- Port ----
   SendResult Send(Draft draft) override { return publisher_.Send(std::move(draft)); }
   void Written(const Sequence& last) override;
+  void Drain() override { handoff_.Drain(); }
   void SetBehind(bool is_behind) override { confirmations_.set_behind(is_behind); }
   std::vector<UserEventRef> retained() const override { return retained_.all(); }
   Stats stats() const override;
@@ -45,6 +47,7 @@ class Events : public Guest, public Port {
   // ---- Guest ----
   void OnPacket(const Source& source, std::string_view body) override;
   void OnDigest(const Source& source, uint32_t theirs) override {
+    handoff_.OnDigest(theirs);
     checks_.OnDigest(source, theirs);
   }
   bool OnFrame(StreamId stream, std::string_view body) override;
@@ -89,6 +92,7 @@ class Events : public Guest, public Port {
   ValueKeeper values_;
   Branches branches_;
   Delivery delivery_;
+  Handoff handoff_;
   Publisher publisher_;
 };
 

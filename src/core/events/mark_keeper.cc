@@ -1,11 +1,21 @@
 #include "src/core/events/mark_keeper.h"
 
+#include <algorithm>
 #include <limits>
 #include <memory>
 #include <optional>
 #include <utility>
 
 namespace muster::core::events {
+namespace {
+
+// An eviction cannot be undone, so a record whose version is missing or from disk does not count.
+bool IsKnownToExpireRemovals(const MemberView& member) {
+  return member.level() < wire::Level::kSixth && !member.has_left() && !member.is_nameless() &&
+         !member.is_recalled();
+}
+
+}  // namespace
 
 MarkKeeper::MarkKeeper(const GuestTools& tools, const Start& start, MarkTable* marks,
                        History* history, Retained* retained, Checks* checks)
@@ -21,6 +31,7 @@ MarkKeeper::MarkKeeper(const GuestTools& tools, const Start& start, MarkTable* m
     if (mark.sent_at < tools_.turn.now - kMemory || start.away > kMemory) continue;
     marks_.Set({mark.sender, false, mark.last, mark.sent_at});
   }
+  has_older_member_ = std::ranges::any_of(tools_.view.table().all(), IsKnownToExpireRemovals);
   if (!marks_.empty()) forget_at_ = tools_.turn.now + kForgetEvery;
 }
 
@@ -43,8 +54,18 @@ void MarkKeeper::OnValue(const HostId& subject) {
   if (Review(subject) && !due_.contains(subject)) due_.Set(subject, tools_.turn.now + kGrace);
 }
 
+void MarkKeeper::EvictRemovals() {
+  const std::vector<HostId> evicted = retained_.Evict(keeps_removals());
+  for (const HostId& subject : evicted) marks_.Erase(subject);
+  if (!evicted.empty()) checks_.ShowDigest();
+}
+
 void MarkKeeper::OnMember(const HostId& id) {
-  if (name_.empty()) return;
+  if (name_.empty()) {
+    const MemberView* const member = tools_.view.Find(id);
+    has_older_member_ = !keeps_removals() || (member && IsKnownToExpireRemovals(*member));
+    return EvictRemovals();
+  }
   const bool is_on = tools_.view.table().level() >= wire::Level::kFifth;
   if (std::exchange(is_on_, is_on) != is_on) {
     unreviewed_ = retained_.subjects();
@@ -98,7 +119,8 @@ void MarkKeeper::Forget() {
     marks_.Erase(sender);
     history_.Forget(sender);
   }
-  for (const HostId& subject : retained_.Forget(before)) marks_.Erase(subject);
+  retained_.Age(before);
+  EvictRemovals();
   forget_at_ = marks_.empty() ? TimePoint::Never() : tools_.turn.now + kForgetEvery;
   checks_.ShowDigest();
 }

@@ -15,8 +15,9 @@
 namespace muster::core::events {
 
 // The only writer of the MarkTable. It tells Checks of each new mark, and ends marks together with
-// their events. Silent senders and removals end after kMemory. While all members have level 5, the
-// value of a member ends with that member, so that no removal has to travel (SCALE.md).
+// their events. Silent senders end after kMemory. So do removals, unless keeps_removals(). While
+// all members have level 5, the value of a member ends with that member, so that no removal has to
+// travel (SCALE.md).
 class MarkKeeper {
  public:
   // So long the value of a dead member is still compared, and that of an unknown one is kept.
@@ -29,6 +30,13 @@ class MarkKeeper {
 
   void SetMark(const Mark& mark);
   void OnMember(const HostId& id);
+
+  // Whether old removals of users' values are limited only by their number (VALUES.md).
+  bool keeps_removals() const {
+    return name_.empty() &&
+           (!has_older_member_ || tools_.view.table().level() >= wire::Level::kSixth);
+  }
+  void EvictRemovals();
   TimePoint begins() const { return begins_; }
   // Whether we skip what the sender sent at that time: it was before we were new.
   bool IsBeforeUs(const HostId& sender, TimePoint sent_at) const;
@@ -53,6 +61,7 @@ class MarkKeeper {
   Retained& retained_;
   Checks& checks_;
   bool is_on_ = tools_.view.table().level() >= wire::Level::kFifth;
+  bool has_older_member_ = false;   // one was listed since the cluster last had level 6
   DeadlineHeap<HostId> due_;        // by subject
   std::vector<HostId> unreviewed_;  // since the level has changed
   TimePoint review_at_ = TimePoint::Never();

@@ -33,8 +33,8 @@ inline constexpr size_t kBundleFragments = 8;
 inline constexpr size_t kBundleBytesMax = kBundleFragments * kFragmentBytes;
 inline constexpr size_t kMarksMax = 24;  // in one datagram
 inline constexpr size_t kSums = 64;
-// Silent senders and removed keys are forgotten after a week. What is older is not taken from other
-// members any more.
+// Silent senders are forgotten after a week, and older events are not taken from other members any
+// more. VALUES.md says how long removed keys are remembered.
 inline constexpr Duration kMemory = UserEvent::kRemovalKeptFor;
 
 // The members whose ids begin with a number from `first` to `last` (HostId::hi).
@@ -227,6 +227,15 @@ struct Answer {
   }
 };
 
+// The last byte of a response that lists marks says whether its sender is complete (CATCH_UP.md).
+// It is omitted if false, and below level 6.
+template <typename Fields>
+void VisitCompleteness(Fields& f, bool& is_complete) {
+  std::string_view more = is_complete ? "\1" : "";
+  f.Rest(more);
+  is_complete = more.starts_with('\1');
+}
+
 // What the sender has.
 struct MarkList {
   static constexpr uint8_t kKind = 4;
@@ -235,11 +244,13 @@ struct MarkList {
   static constexpr uint32_t kPoll = 0xffffffff;
   uint32_t digest = 0;      // of all its marks; 0: this answers an Ask
   std::vector<Mark> marks;  // those that are new here, or those that the Ask is about
+  bool is_complete = false;
 
   template <typename Fields>
   void Visit(Fields& f) {
     f.Fixed(digest);
     f.List(marks, kMarksMax);
+    VisitCompleteness(f, is_complete);
   }
 };
 
@@ -353,6 +364,7 @@ struct TreeAnswer {
   uint64_t total = 0;            // marks that the sender has, of all prefixes
   uint64_t deeper = 0;           // bit i: child i differs, and needs a TreeAsk of its own
   std::vector<Mark> marks = {};  // of the other children that differ
+  bool is_complete = false;
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -360,6 +372,7 @@ struct TreeAnswer {
     f.Number(total);
     f.Fixed(deeper);
     f.List(marks, kMarksMax);
+    VisitCompleteness(f, is_complete);
     f.Check(prefix.depth < Prefix::kDepthMax || deeper == 0);
   }
 };

@@ -13,11 +13,20 @@ void Outgoing::SetLast(const Sequence& sequence, TimePoint sent_at) {
   last_sent_at_ = sent_at;
 }
 
-uint64_t Outgoing::VersionAfter(const UserEvent* old, bool is_early) const {
+uint64_t Outgoing::VersionAt(uint64_t time_us, const UserEvent* old) const {
+  const uint64_t known = old == nullptr ? 0 : old->version;
+  // After a restore of the disk, a lost run may have used the next versions (RESTORES.md).
+  if (!numbers_.is_first_run() && (old == nullptr || old->sent_at < turn_.started)) {
+    return numbers_.Above(known, time_us);
+  }
+  return std::min(std::max(numbers_.OfTime(time_us), known + 1), Incarnation::kEpochMax);
+}
+
+uint64_t Outgoing::VersionAfter(const UserEvent* old) const {
   const uint64_t version = old == nullptr ? 0 : old->version;
   const bool is_of_this_run = old != nullptr && old->sender == turn_.identity.id &&
                               first_stamped_ <= old->sequence && old->sequence <= last_stamped_;
-  if (!is_of_this_run && (is_early || !numbers_.is_first_run())) return numbers_.Above(version);
+  if (!is_of_this_run && !numbers_.is_first_run()) return numbers_.Above(version);
   return std::min(version + 1, Incarnation::kEpochMax);  // a version is also the epoch of a mark
 }
 

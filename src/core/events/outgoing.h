@@ -36,8 +36,11 @@ class Outgoing {
   uint64_t EpochThatBypasses(const Sequence& event) const {
     return before_first_ < event && event.epoch < first_stamped_.epoch ? first_stamped_.epoch : 0;
   }
-  // The version of a value that replaces `old`, which may be null. `is_early`: as in Draft.
-  uint64_t VersionAfter(const UserEvent* old, bool is_early = false) const;
+  // The version of a user's value that replaces `old`, which may be null: the time of day, but
+  // always above that of `old`. `time_us`: as in Draft.
+  uint64_t VersionAt(uint64_t time_us, const UserEvent* old) const;
+  // The same for a set of services. These versions count up, because a patch relies on that.
+  uint64_t VersionAfter(const UserEvent* old) const;
   // How long until an event of this size can be accepted. Zero: now. It depends on this member's
   // share of the history, and on the line here. `is_confirming`: confirmed events make room.
   Duration WaitFor(size_t bytes, bool is_confirming = false) const;

@@ -99,6 +99,9 @@ struct Draft {
   // Others may hold a value of this key that this member has not seen yet. This one is to replace
   // it.
   bool is_early = false;
+  // The wall clock in microseconds, which orders concurrent writes of a key. 0 means the start time
+  // plus the uptime.
+  uint64_t time_us = 0;
 };
 
 struct SendResult {
@@ -123,8 +126,10 @@ struct Stats {
   size_t history_bytes = 0;
   size_t retained_keys = 0;
   size_t retained_bytes = 0;
-  size_t removed_keys = 0;
+  size_t removed_keys = 0;  // within the last week
   size_t keys_max = 0, retained_bytes_max = 0, removed_keys_max = 0;
+  bool keeps_removals = false;   // beyond a week, because no member is known to be below level 6
+  bool has_undelivered = false;  // no peer has confirmed all events that this run has accepted
 };
 
 class Port {
@@ -138,6 +143,9 @@ class Port {
   // when the disk fails or hangs: then events go on without this promise. A host that keeps nothing
   // of this guest on disk calls it right after Send, in the same command.
   virtual void Written(const Sequence& last) = 0;
+  // Prepares a graceful leave: rejects further events, and asks peers to fetch and confirm the
+  // accepted ones for as long as Stats::has_undelivered.
+  virtual void Drain() = 0;
 
   // ---- At any time ----
   // Whether the host has more reports than it can write soon. Then this member confirms no events,

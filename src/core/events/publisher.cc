@@ -59,15 +59,16 @@ absl::Status CheckReaders(const Draft& draft, const MemberTable& table) {
 absl::Status Publisher::Validate(Draft* draft) const {
   MUSTER_RETURN_IF_ERROR(CheckLimits(*draft));
   MUSTER_RETURN_IF_ERROR(CheckReaders(*draft, tools_.view.table()));
-  if (tools_.turn.is_leaving())
+  if (tools_.turn.is_leaving() || parts_.handoff.is_draining())
     return Error(errors::kAgentLeaving, "this agent is leaving the cluster");
   if (!draft->is_retained) return absl::OkStatus();
   if (draft->payload.empty()) {
-    // To remove a key that is not there takes no record.
     const UserEventRef old = parts_.retained.Find(Retained::SubjectOf(draft->name, draft->key));
-    const bool is_there = old != nullptr && !old->is_removal();
-    draft->is_retained = is_there || draft->is_early;
-    if (is_there || !draft->is_early) return absl::OkStatus();
+    if (old != nullptr && !old->is_removal()) return absl::OkStatus();
+    // Across a partition, the key may have an earlier value, which this removal must override.
+    if (!only_values_ && parts_.retained.has_spare_removals()) return absl::OkStatus();
+    draft->is_retained = draft->is_early;
+    if (!draft->is_retained) return absl::OkStatus();
   }
   const size_t bytes = draft->name.size() + draft->key.size() + draft->payload.size();
   return parts_.retained.CheckRoom(tools_.turn.now, draft->name, draft->key, bytes);
@@ -98,7 +99,8 @@ SendResult Publisher::Send(Draft draft) {
 
   if (draft.is_retained) {
     const UserEventRef old = parts_.retained.Find(Retained::SubjectOf(*draft_event));
-    draft_event->version = parts_.outgoing.VersionAfter(old.get(), draft.is_early);
+    draft_event->version = only_values_ ? parts_.outgoing.VersionAfter(old.get())
+                                        : parts_.outgoing.VersionAt(draft.time_us, old.get());
   }
   const auto patch =
       draft.receipts == 0 ? parts_.values.PatchFor(*draft_event, draft.change) : nullptr;
@@ -108,6 +110,7 @@ SendResult Publisher::Send(Draft draft) {
   const UserEventRef travels = patch != nullptr ? patch : event;
   parts_.history.Add(travels);
   parts_.outgoing.Add(travels);
+  parts_.handoff.OnAccepted(*event);
   if (event->is_retained()) (void)parts_.values.TakeValue(event);
   if (draft.receipts > 0) {
     result.request =

@@ -4,6 +4,7 @@
 #include "src/base/user_event.h"
 #include "src/core/events/confirmations.h"
 #include "src/core/events/delivery.h"
+#include "src/core/events/handoff.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/outgoing.h"
@@ -30,6 +31,7 @@ class Publisher {
     Confirmations& confirmations;
     ValueKeeper& values;
     Delivery& delivery;
+    Handoff& handoff;
     Stats& stats;
   };
   // `only_values`: as in Start.
@@ -46,7 +48,7 @@ class Publisher {
   void Run();
 
  private:
-  // Clears Draft::is_retained if there is no value to remove.
+  // Clears Draft::is_retained if there is no value to remove, and little room for removals.
   absl::Status Validate(Draft* draft) const;
   // Lets one event or one bundle leave. False: none is ready.
   bool SendNext();

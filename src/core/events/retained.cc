@@ -39,16 +39,17 @@ absl::Status Retained::CheckRoom(TimePoint now, std::string_view name, std::stri
                               " bytes together, and the limit is ", limits_.bytes_max),
                  absl::StrCat(words.remedy));
   }
-  if (old == nullptr && values_.size() - keys_ >= kRemovedPerKey * limits_.keys_max) {
+  if (old == nullptr && recent_removals() >= removals_max()) {
     TimePoint oldest = now;
     for (const auto& [subject, event] : values_) {
-      if (event->is_removal()) oldest = std::min(oldest, event->sent_at);
+      if (!event->is_removal() || old_removals_.contains({event->rank(), subject})) continue;
+      oldest = std::min(oldest, event->sent_at);
     }
-    // A removal goes an hour after kMemory, at the next hourly look.
+    // A removal becomes old an hour after kMemory, at the next hourly look.
     const int64_t hours = std::max<int64_t>((oldest + kMemory - now).seconds() / 3600 + 3, 1);
     return Error(errors::kRetainedFull,
-                 absl::StrCat("the cluster has removed ", values_.size() - keys_, " ",
-                              words.entries, " within a week, and cannot track more removals"),
+                 absl::StrCat("the cluster has removed ", recent_removals(), " ", words.entries,
+                              " within a week, and cannot track more removals"),
                  absl::StrCat("reuse one of the removed ones, or try again in ", hours, " hours"));
   }
   return absl::OkStatus();
@@ -57,10 +58,10 @@ absl::Status Retained::CheckRoom(TimePoint now, std::string_view name, std::stri
 void Retained::AddTo(Stats* stats) const {
   stats->retained_keys = keys_;
   stats->retained_bytes = bytes_;
-  stats->removed_keys = values_.size() - keys_;
+  stats->removed_keys = recent_removals();
   stats->keys_max = limits_.keys_max;
   stats->retained_bytes_max = limits_.bytes_max;
-  stats->removed_keys_max = kRemovedPerKey * limits_.keys_max;
+  stats->removed_keys_max = removals_max();
 }
 
 void Retained::Count(const UserEvent& event, bool is_there) {
@@ -69,13 +70,15 @@ void Retained::Count(const UserEvent& event, bool is_there) {
   bytes_ += is_there ? event.bytes() : -event.bytes();
 }
 
-bool Retained::Merge(const UserEventRef& event) {
+bool Retained::Merge(const UserEventRef& event, bool is_old) {
   const auto [place, is_new] = values_.try_emplace(SubjectOf(*event), event);
   if (!is_new) {
     if (event->rank() <= place->second->rank()) return false;
     Count(*place->second, false);
+    old_removals_.erase({place->second->rank(), place->first});
     place->second = event;
   }
+  if (is_old && event->is_removal()) old_removals_.insert({event->rank(), place->first});
   Count(*event, true);
   return true;
 }
@@ -86,7 +89,10 @@ UserEventRef Retained::Find(const HostId& subject) const {
 }
 
 void Retained::Erase(const HostId& subject) {
-  if (const auto old = values_.extract(subject)) Count(*old.mapped(), false);
+  const auto old = values_.extract(subject);
+  if (!old) return;
+  Count(*old.mapped(), false);
+  old_removals_.erase({old.mapped()->rank(), subject});
 }
 
 std::vector<HostId> Retained::subjects() const {
@@ -96,17 +102,21 @@ std::vector<HostId> Retained::subjects() const {
   return subjects;
 }
 
-std::vector<HostId> Retained::Forget(TimePoint before) {
-  std::vector<HostId> forgotten;
-  for (auto it = values_.begin(); it != values_.end();) {
-    if (it->second->is_removal() && it->second->sent_at < before) {
-      forgotten.push_back(it->first);
-      it = values_.erase(it);
-    } else {
-      ++it;
+void Retained::Age(TimePoint before) {
+  for (const auto& [subject, event] : values_) {
+    if (event->is_removal() && event->sent_at < before) {
+      old_removals_.insert({event->rank(), subject});
     }
   }
-  return forgotten;
+}
+
+std::vector<HostId> Retained::Evict(bool keeps_removals) {
+  std::vector<HostId> evicted;
+  while (!old_removals_.empty() && (!keeps_removals || values_.size() - keys_ > removals_max())) {
+    evicted.push_back(old_removals_.begin()->second);
+    Erase(evicted.back());
+  }
+  return evicted;
 }
 
 std::vector<UserEventRef> Retained::all() const {
@@ -130,6 +140,10 @@ void Retained::Check() const {
     bytes += event->bytes();
   }
   MUSTER_CHECK(keys == keys_ && bytes == bytes_);
+  for (const auto& [rank, subject] : old_removals_) {
+    const UserEventRef removal = Find(subject);
+    MUSTER_CHECK(removal != nullptr && removal->is_removal() && removal->rank() == rank);
+  }
 }
 
 }  // namespace muster::core::events

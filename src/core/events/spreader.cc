@@ -62,10 +62,10 @@ void Spreader::Send(uint32_t number, Flight* flight) {
                     flight->burst);
 }
 
-void Spreader::OnAnswer(const Source& source, const Answer& answer) {
+UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const uint32_t number = answer.flight / kTriesMax;
   Flight* flight = flights_.Find(number);
-  if (flight == nullptr || !flight->range.Has(source.sender)) return;
+  if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
   AdaptWindow(*flight, source.sender);
   const uint32_t answered = answer.flight % kTriesMax + 1;
@@ -77,15 +77,23 @@ void Spreader::OnAnswer(const Source& source, const Answer& answer) {
   }
   if (answer.has_it) {
     if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
-    return End(number);
+    UserEventRef event = flight->event;
+    End(number);
+    return event;
   }
+  SendMissing(source, answer, flight);
+  return nullptr;
+}
+
+void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* flight) {
+  const uint32_t number = answer.flight / kTriesMax;
   // Questions for receipts go to all members again and again. The tree brings a large value.
   if (flight->request != 0 && flight->event->is_large()) return End(number);
   if (answer.fragments.next == Answer::kBusy || !mailer_.CanRead(source.sender, *flight->event)) {
     return GiveUp(number);
   }
   // What we have sent since may have changed that.
-  if (answered != flight->tries) return;
+  if (answer.flight % kTriesMax + 1 != flight->tries) return;
   flight->to = source.sender;
   flight->has_spoken = true;
   if (answer.fragments.next > flight->next_missing) {

@@ -61,7 +61,8 @@ class Spreader {
   void Cover(const UserEventRef& event, const Range& range, bool is_known);
   // Gives the event to one member, if it lacks it. `request`: of the receipt that this is for.
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
-  void OnAnswer(const Source& source, const Answer& answer);
+  // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
+  UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
   bool HasRoom() const { return load_ < window_ && full_members_ == 0; }
 
@@ -88,6 +89,7 @@ class Spreader {
     TimePoint sent = TimePoint();         // the last one
     Duration quickest = Duration::Max();  // round trip
   };
+  void SendMissing(const Source& source, const Answer& answer, Flight* flight);
   void End(uint32_t number);
   void AdaptWindow(const Flight& flight, const HostId& from);
   // The flight ends before its range has the event. Other members of the range get a Have.

@@ -19,13 +19,18 @@ class UniqueNumbers {
   // There is no earlier run, so plain counts are unique.
   bool is_first_run() const { return is_first_run_; }
 
-  uint64_t Above(uint64_t known) const {
-    const uint64_t boot = turn_.identity.attributes.boot;
-    const uint64_t time =
-        (boot + static_cast<uint64_t>((turn_.now - turn_.started).micros())) / kStepUs;
+  // The number for this time of day, or 0 if the time is implausible. `time_us`: as in Draft.
+  uint64_t OfTime(uint64_t time_us = 0) const {
+    const auto uptime = static_cast<uint64_t>((turn_.now - turn_.started).micros());
+    if (time_us == 0) time_us = turn_.identity.attributes.boot + uptime;
+    return time_us / kStepUs < kTimeMax ? time_us / kStepUs : 0;
+  }
+
+  uint64_t Above(uint64_t known, uint64_t time_us = 0) const {
+    const uint64_t time = OfTime(time_us);
     // If the clock is behind, the microseconds of the start tell two runs apart.
-    const uint64_t skipped = known + 1 + boot % kSkipMax;
-    return std::min(time > known && time < kTimeMax ? time : skipped, Incarnation::kEpochMax);
+    const uint64_t skipped = known + 1 + turn_.identity.attributes.boot % kSkipMax;
+    return std::min(time > known ? time : skipped, Incarnation::kEpochMax);
   }
 
   // Unset: the number, or those of the run that began at `boot`, are no times.

@@ -15,24 +15,23 @@ ValueKeeper::ValueKeeper(const GuestTools& tools, const Start& start, const Hist
       retained_(*retained),
       mark_keeper_(*mark_keeper),
       pulls_(*pulls) {
-  if (start.away <= kMemory) {
-    for (const UserEventRef& event : start.retained) (void)TakeValue(event);
-  } else if (!start.retained.empty()) {
-    old_set_ = start.retained;
-    decide_at_ = tools_.turn.now + kWaitForSet;
-  }
+  for (const UserEventRef& event : start.retained) (void)TakeValue(event);
 }
 
 bool ValueKeeper::TakeValue(const UserEventRef& event) {
-  if (event->is_removal() && event->sent_at < tools_.turn.now - kMemory) return false;
-  if (!retained_.Merge(event)) return false;
+  if (!retained_.Merge(event, IsOld(*event))) return false;
+  // A removal that is evicted immediately gets its mark too, because an audit may wait for that.
   mark_keeper_.SetMark({Retained::SubjectOf(*event), true, event->rank(), event->sent_at});
+  if (event->is_removal()) mark_keeper_.EvictRemovals();
   return true;
 }
 
 void ValueKeeper::TakeValueAlone(const UserEventRef& event) {
+  const size_t keys = retained_.keys();
   if (!event->is_retained() || !TakeValue(event)) return;
-  tools_.Report({.kind = EventReport::Kind::kValue, .event = event});
+  const bool is_shown = !event->is_removal() || !IsOld(*event) || retained_.keys() < keys;
+  if (!is_shown && retained_.Find(Retained::SubjectOf(*event)) == nullptr) return;
+  tools_.Report({.kind = EventReport::Kind::kValue, .event = event, .is_shown = is_shown});
 }
 
 void ValueKeeper::TakeHeldValues(const HostId& sender, const Sequence& after,
@@ -69,22 +68,6 @@ std::shared_ptr<UserEvent> ValueKeeper::PatchFor(const UserEvent& value,
   const UserEventRef old = retained_.Find(Retained::SubjectOf(value));
   if (old == nullptr || old->sender != tools_.turn.identity.id) return nullptr;
   return MakePatch(apply_change_, *old, value, change);
-}
-
-void ValueKeeper::Run() {
-  if (tools_.turn.now < decide_at_) return;
-  decide_at_ = TimePoint::Never();
-  const bool were_all_away = retained_.keys() == 0;
-  for (const UserEventRef& event : std::exchange(old_set_, {})) {
-    if (were_all_away) {
-      (void)TakeValue(event);
-    } else if (!event->is_removal() && !retained_.Find(Retained::SubjectOf(*event))) {
-      // The host still has it.
-      auto removal = std::make_shared<UserEvent>(*event);
-      removal->payload.clear();
-      tools_.Report({.kind = EventReport::Kind::kValue, .event = std::move(removal)});
-    }
-  }
 }
 
 }  // namespace muster::core::events

@@ -15,10 +15,6 @@
 namespace muster::core::events {
 
 // Merges values into the retained set and sets their marks. It also makes and applies patches.
-//
-// A member that was away for longer than kMemory may hold keys that the others have removed and
-// forgotten. So it starts without its old set, and takes theirs. If they have none after a while,
-// all were away, and it takes its old set back.
 class ValueKeeper {
  public:
   // Restores the values in `start`.
@@ -36,11 +32,8 @@ class ValueKeeper {
   // The patch that may travel in place of our next value. Null: the value itself travels.
   std::shared_ptr<UserEvent> PatchFor(const UserEvent& value, std::string_view change) const;
 
-  TimePoint next() const { return decide_at_; }
-  void Run();
-
  private:
-  static constexpr Duration kWaitForSet = Duration::Seconds(60);
+  bool IsOld(const UserEvent& event) const { return event.sent_at < tools_.turn.now - kMemory; }
 
   GuestTools tools_;
   const ApplyChange apply_change_;  // may be null
@@ -48,8 +41,6 @@ class ValueKeeper {
   Retained& retained_;
   MarkKeeper& mark_keeper_;
   Pulls& pulls_;
-  std::vector<UserEventRef> old_set_;
-  TimePoint decide_at_ = TimePoint::Never();
 };
 
 }  // namespace muster::core::events

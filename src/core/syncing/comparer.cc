@@ -44,11 +44,6 @@ bool Comparer::OnCell(const HostId& peer, const wire::ViewCell& theirs, bool is_
 void Comparer::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (member.is_tombstone() && change.index != 0) peers_.Forget(member.id());
-  // Members that have started with us cannot show what we lack.
-  const uint64_t settled_at =
-      member.attributes().boot + static_cast<uint64_t>(Proofs::kSettled.micros());
-  const bool is_elder = member.is_up() && settled_at <= turn_.identity.attributes.boot;
-  if (is_elder && !std::exchange(has_met_elder_, true)) turn_.proofs.met_at = turn_.now;
   peers_.OwnCellChanged(turn_.now, view_.table().view_cell());
   Report();
 }

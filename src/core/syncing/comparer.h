@@ -73,7 +73,6 @@ class Comparer : public Part {
   TimePoint ask_at_ = TimePoint::Never();
   int tries_left_ = 0;
   int agreed_in_a_row_ = 0;
-  bool has_met_elder_ = false;
   bool does_any_differ_ = false;  // lastingly, as last reported
 };
 

@@ -106,8 +106,8 @@ core::Doubt LackOfEvidence(const Facts& facts, List list) {
 core::Doubt AbandonedSync(const Facts& facts) {
   if (!IsSyncAbandoned(facts)) return {};
   return {absl::StrCat(facts.self,
-                       " may lack retained values, because all other members stopped before it had "
-                       "fetched them"),
+                       " may lack retained values, because the members that had them stopped "
+                       "before it had fetched them"),
           "start one of those members again; if they are permanently gone, send the values again, "
           "and restart this member",
           {}};

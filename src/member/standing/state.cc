@@ -122,6 +122,8 @@ bool IsUnconfirmed(const Facts& facts, List list) {
 }
 
 bool IsSyncAbandoned(const Facts& facts) {
+  if (facts.events && facts.events->lacks_values)
+    return facts.events->is_whole || !facts.has_company;
   if (!facts.has_met() || facts.has_company || !facts.events || facts.events->is_whole) {
     return false;
   }

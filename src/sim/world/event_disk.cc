@@ -16,7 +16,8 @@ void EventDisk::Write(const core::EventReport& report, const Limits& limits) {
              (report.kind == WrittenKind::kGap && !report.is_bypassed)) {
     senders_[report.sender] = {report.last, report.sent_at, report.kind == WrittenKind::kGap};
   }
-  if (event != nullptr && event->is_retained() && report.is_shown) {
+  if (event != nullptr && event->is_retained() &&
+      (report.is_shown || report.kind == WrittenKind::kValue)) {
     values_[{event->name, event->key}] = event;
   }
   if (report.kind == WrittenKind::kBegin) return;

@@ -345,6 +345,14 @@ void AddThird(Messages& messages) {
   messages["third/services_patch"] = Sample(services, write, read);
 }
 
+// What level 6 has added for events.
+void AddSixth(Messages& messages) {
+  namespace events = core::events;
+  const events::Mark mark = {Id(1), true, {3, 2}, kThen};
+  messages["sixth/complete_marks"] = OfGuest(events::MarkList{0, {mark}, true});
+  messages["sixth/complete_tree_answer"] = OfGuest(events::TreeAnswer{{}, 7, 9, {mark}, true});
+}
+
 // What version 5 has added for events.
 void AddFifth(Messages& messages) {
   namespace events = core::events;
@@ -416,6 +424,7 @@ Messages AllMessages() {
   AddThird(messages);
   AddFourth(messages);
   AddFifth(messages);
+  AddSixth(messages);
   AddQueries(messages);
   return messages;
 }

@@ -98,6 +98,7 @@ class FakeNode : public core::events::Port {
   void Written(const Sequence& last) override { written = last; }
   std::vector<UserEventRef> retained() const override { return {}; }
   core::events::Stats stats() const override { return {}; }
+  void Drain() override {}
   void SetBehind(bool now) override { is_behind = now; }
   bool is_behind = false;
   core::Proof proof() const override { return {}; }

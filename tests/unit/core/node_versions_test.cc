@@ -96,9 +96,13 @@ TEST_F(NodeVersionsTest, LevelsBeginWithVersions080And0100) {
     run(version);
     EXPECT_EQ(level(), wire::Level::kFourth) << version;
   }
-  for (const char* version : {"0.11.0", "0.70.1", "1.0.0"}) {
+  for (const char* version : {"0.11.0", "0.12.0"}) {
     run(version);
     EXPECT_EQ(level(), wire::Level::kFifth) << version;
+  }
+  for (const char* version : {"0.13.0", "0.70.1", "0.110.0", "1.0.0"}) {
+    run(version);
+    EXPECT_EQ(level(), wire::Level::kSixth) << version;
   }
   run("0.7.1", wire::State::kSuspect);
   run("0.7.1", wire::State::kFailed);

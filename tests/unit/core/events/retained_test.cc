@@ -42,9 +42,47 @@ TEST(RetainedTest, ARemovalStaysKnownForAWhile) {
   EXPECT_EQ(retained.keys(), 0u);
   const HostId subject = Retained::SubjectOf("name", "k");
   EXPECT_EQ(retained.Find(subject)->version, 2u);
-  EXPECT_EQ(retained.Forget(At(0)).size(), 0u);
-  EXPECT_EQ(retained.Forget(At(1)), std::vector<HostId>{subject});
+  retained.Age(At(0));
+  EXPECT_EQ(retained.Evict(false).size(), 0u);
+  retained.Age(At(1));
+  EXPECT_EQ(retained.Evict(true).size(), 0u);
+  EXPECT_EQ(retained.Evict(false), std::vector<HostId>{subject});
   EXPECT_EQ(retained.Find(subject), nullptr);
+}
+
+constexpr size_t kRemovals = Retained::kRemovedPerKey * kLimits.keys_max;
+
+TEST(RetainedTest, AtTheLimitEveryOrderKeepsTheSameRemovals) {
+  EXPECT_EQ(Retained::kRemovedPerKey * Start().keys_max, UserEvent::kRemovalsMax);
+  constexpr size_t kCount = kRemovals + 11;  // a prime
+  for (const size_t stride : {size_t{1}, size_t{7}, kCount - 1}) {
+    Retained retained(kLimits);
+    (void)retained.Merge(Value(1, 1, "", "recent"));
+    for (size_t i = 0; i < kCount; ++i) {
+      const size_t number = i * stride % kCount;
+      (void)retained.Merge(Value(1, 2 + number, "", std::to_string(number)), true);
+      (void)retained.Evict(true);
+    }
+    retained.Check();
+    EXPECT_NE(retained.Find(Retained::SubjectOf("name", "recent")), nullptr);
+    for (size_t i = 0; i < kCount; ++i) {
+      EXPECT_EQ(retained.Find(Retained::SubjectOf("name", std::to_string(i))) != nullptr, i > 11);
+    }
+  }
+}
+
+TEST(RetainedTest, OnlyRecentRemovalsCountAgainstNewKeys) {
+  Retained retained(kLimits);
+  for (size_t i = 0; i < kRemovals; ++i) {
+    EXPECT_EQ(retained.has_spare_removals(), i < kRemovals / 2);
+    (void)retained.Merge(Value(1, 1, "", std::to_string(i)));
+  }
+  EXPECT_FALSE(retained.CheckRoom(At(0), "name", "new", 10).ok());
+  retained.Age(At(1));
+  EXPECT_TRUE(retained.CheckRoom(At(1), "name", "new", 10).ok());
+  Stats stats;
+  retained.AddTo(&stats);
+  EXPECT_EQ(stats.removed_keys, 0u);
 }
 
 TEST(RetainedTest, AFullSetTakesNoNewKeyButNewValues) {

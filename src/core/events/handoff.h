@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "src/base/time.h"
+#include "src/base/user_event.h"
+#include "src/core/common/turn.h"
+#include "src/core/events/mailer.h"
+#include "src/core/events/mark_table.h"
+#include "src/core/events/messages.h"
+#include "src/core/events/roster.h"
+
+namespace muster::core::events {
+
+// Tracks whether each event that this run has accepted has reached at least one peer, so that the
+// member can leave without losing it. Until Drain(), it only observes messages that arrive anyway.
+class Handoff {
+ public:
+  Handoff(Turn* turn, Mailer* mailer, Roster* roster, const MarkTable& marks)
+      : turn_(*turn), mailer_(*mailer), roster_(*roster), marks_(marks) {}
+
+  void OnAccepted(const UserEvent& event);
+  bool has_undelivered() const { return delivered_ < accepted_; }
+
+  // ---- What a peer has ----
+  void OnReceived(const UserEvent& event_or_bundle);
+  void OnPosition(const Sequence& latest);
+  void OnDigest(uint32_t digest);
+  void OnMarks(const std::vector<Mark>& marks);
+
+  // Starts to poll the peers in turn. A peer fetches what it lacks, and reports its position.
+  void Drain() { poll_at_ = turn_.now; }
+  bool is_draining() const { return !poll_at_.is_never(); }
+
+  TimePoint next() const { return has_undelivered() ? poll_at_ : TimePoint::Never(); }
+  void Run();
+
+ private:
+  static constexpr Duration kPollEvery = Duration::Millis(50);
+  // After this many unanswered polls, they also take TCP, in case UDP is blocked.
+  static constexpr size_t kUdpPolls = 6;
+
+  Turn& turn_;
+  Mailer& mailer_;
+  Roster& roster_;
+  const MarkTable& marks_;
+  Sequence accepted_;
+  Sequence delivered_;
+  TimePoint poll_at_ = TimePoint::Never();
+  size_t unanswered_ = 0;
+  size_t polls_ = 0;
+};
+
+}  // namespace muster::core::events
