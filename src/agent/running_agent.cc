@@ -229,6 +229,8 @@ void RunningAgent::StartBackend(TimePoint started) {
     return state;
   };
   parts.judge = [this] { return member_.Judge(); };
+  parts.leave = [this] { return member_.leave().Begin(); };
+  parts.leave_warning = [this] { return member_.leave().warning(); };
   parts.find_superseded = [this](const HostId& id) { return api::FindSuperseded(node(), id); };
   parts.former_peers = [this] { return binding_->AbsentPeers(); };
   parts.forget_former_peer = [this](const HostId& id) { return binding_->ForgetPeer(id); };
@@ -387,7 +389,7 @@ void RunningAgent::Leave(int signal) {
   report_->TellStopping();
   LOG(INFO) << "event=leaving signal=" << signal;
   // This fails if the agent is already leaving. It then stops at the end of that leave.
-  if (const absl::Status left = member_.driver().Leave(); !left.ok()) {
+  if (const absl::Status left = member_.leave().Begin(); !left.ok()) {
     LOG(INFO) << runtime::DetailLine("leaving", ToStd(left.message()));
   }
 }

@@ -83,7 +83,9 @@ class RunningAgent : private Lifecycle::Steps {
   void SaveAll(std::function<void(bool is_saved)> then) override;
   void ReplaceProgram() override;
   absl::Status ReopenApi() override;
-  bool is_member_leaving() const override { return node().own_state().is_leaving; }
+  bool is_member_leaving() const override {
+    return member_.leave().has_begun() || node().own_state().is_leaving;
+  }
   void Leave(int signal) override;
   void BeginStop(bool was_leaving) override;
   void Close() override;

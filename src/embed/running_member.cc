@@ -194,20 +194,7 @@ void RunningMember::Join(const std::string& host, int ms, Done done) {
 }
 
 void RunningMember::Leave(int ms, Done done) {
-  if (!std::exchange(is_leaving_, true)) {
-    const auto is_drained = [this](bool) -> Result {
-      if (member_.user_events().stats().waiting > 0 && node().members().up_count() > 1) return {};
-      return absl::OkStatus();
-    };
-    waits_.Add(kDrainMs, is_drained, [this](const absl::Status& drained) {
-      if (!drained.ok()) {
-        runtime::LogWarning(
-            runtime::DetailLine("leaving", "some events of this member have not been sent"));
-      }
-      // It fails only if the member is stopping already.
-      member_.driver().Leave().IgnoreError();
-    });
-  }
+  member_.leave().Begin().IgnoreError();  // it fails only if the member is stopping already
   waits_.Add(
       ms, [](bool) { return Result(); }, std::move(done));
 }
@@ -265,7 +252,8 @@ absl::Status RunningMember::Offer(const std::string& service,
 }
 
 absl::Status RunningMember::Send(core::events::Draft draft) {
-  if (is_leaving_) return Error(errors::kMemberStopped, "this member is leaving the cluster");
+  if (member_.leave().has_begun())
+    return Error(errors::kMemberStopped, "this member is leaving the cluster");
   core::events::SendResult result;
   MUSTER_RETURN_IF_ERROR(member_.driver().Command([&] {
     result = member_.user_events().Send(std::move(draft));

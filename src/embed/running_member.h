@@ -25,9 +25,6 @@ namespace muster::embed {
 // muster.h. Use it only on the loop's thread, and destroy it when the loop has run out.
 class RunningMember {
  public:
-  // So long a leave waits for own events that have not left yet.
-  static constexpr int kDrainMs = 2000;
-
   using Done = Waits::Done;
   struct Hooks {
     std::function<void(Notice notice)> tell;
@@ -71,7 +68,6 @@ class RunningMember {
   member::Member member_;
   runtime::ForkGuard fork_guard_;
   Waits waits_;
-  bool is_leaving_ = false;
   bool is_stopped_ = false;
 };
 

@@ -107,6 +107,8 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
     return driver_->Command(command);
   };
   StartUserEvents(events, is_confined);
+  leave_ = std::make_unique<GracefulLeave>(driver_.get(), events,
+                                           [this] { return facts().dials_seeds; });
   keys_.Watch(driver_.get());
   questions_ = std::make_unique<Questions>(loop_, asking, run);
   inquiries_ = std::make_unique<Inquiries>(questions_.get(), driver_.get(), settings_.data_dir);
@@ -219,6 +221,7 @@ void Member::CloseServices() {
 
 void Member::Close(std::function<void()> before_flush, std::function<void(bool clean)> closed) {
   CloseServices();
+  if (leave_ != nullptr) leave_->Close();
   auto close_parts = [this, before_flush = std::move(before_flush), closed = std::move(closed)] {
     milestone_timer_.Close();
     if (address_ != nullptr) address_->Close();

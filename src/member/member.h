@@ -18,6 +18,7 @@
 #include "src/member/address/member_file.h"
 #include "src/member/common/folder_writer.h"
 #include "src/member/early_values.h"
+#include "src/member/graceful_leave.h"
 #include "src/member/keys/key_service.h"
 #include "src/member/keys/own_keys.h"
 #include "src/member/model/cluster_keys.h"
@@ -86,7 +87,7 @@ class Member {
              std::function<void(const core::Event&)> after);
 
   // ---- Parts ----
-  // Members, and the commands join, leave, away and ping.
+  // Members, and the commands join, away and ping.
   runtime::Driver& driver() const { return *driver_; }
   EarlyValues& user_events() const { return *user_events_; }
   ServiceKeeper& services() const { return *services_; }
@@ -116,6 +117,7 @@ class Member {
   void Save(FolderWriter::Done done);
 
   // ---- The end ----
+  GracefulLeave& leave() const { return *leave_; }
   // It has left or was evicted, and is not merely away: the others do not expect it back.
   bool has_said_goodbye() const { return has_said_goodbye_; }
   // Ends the checks of services. Close() does it, too.
@@ -151,6 +153,7 @@ class Member {
   std::unique_ptr<ServiceKeeper> services_;
   std::unique_ptr<runtime::Driver> driver_;
   std::unique_ptr<EarlyValues> user_events_;
+  std::unique_ptr<GracefulLeave> leave_;
   standing::Refusals refusals_;
   // facts() advances them, so that readiness that a caller has seen is never withdrawn by a sync.
   mutable standing::Milestones milestones_;

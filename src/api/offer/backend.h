@@ -128,6 +128,8 @@ class Backend {
   virtual void Join(const std::vector<std::string>& targets, JoinResult on_result,
                     std::function<void()> on_done) = 0;
   virtual absl::Status Leave() = 0;  // ends with a kLeaveDone event, and any absence
+  // After that event, this says whether events were left undelivered. Otherwise it is empty.
+  std::string leave_warning() const { return parts().leave_warning ? parts().leave_warning() : ""; }
   virtual absl::Status ForceLeave(const HostId& id, bool prune, bool evict) = 0;
   // Sets tags of this member, and removes those that no flag or file sets. They stay across
   // restarts, and override those from flags and config file. kNotFound: a tag in `remove` was not

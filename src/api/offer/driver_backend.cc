@@ -64,7 +64,7 @@ standing::Standing DriverBackend::Judge() const {
 absl::Status DriverBackend::Leave() {
   // Otherwise it would only begin its absence.
   driver_->SetAway(Duration::Zero()).IgnoreError();
-  return driver_->Leave();
+  return parts().leave ? parts().leave() : driver_->Leave();
 }
 
 absl::Status DriverBackend::ForceLeave(const HostId& id, bool prune, bool evict) {

@@ -221,6 +221,9 @@ struct Parts {
   // As in member::Member. Null: only what the node knows counts.
   std::function<standing::Facts()> facts = nullptr;
   std::function<standing::Standing()> judge = nullptr;
+  // As in member::GracefulLeave. If they are null, the node leaves immediately.
+  std::function<absl::Status()> leave = nullptr;
+  std::function<std::string()> leave_warning = nullptr;
   // A member that has left, and that the list omits because a later one has its name. Can be null.
   std::function<std::optional<wire::Update>(const HostId& id)> find_superseded = nullptr;
   // The peers under the previous cluster name that have not joined under the new one.

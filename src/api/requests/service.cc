@@ -142,6 +142,9 @@ void Service::OnEvent(TimePoint now, const core::Event& event) {
   if (event.type == core::EventType::kLeaveDone) {
     context_->leave.outcome = {static_cast<int64_t>(event.asked),
                                static_cast<int64_t>(event.value)};
+    if (std::string warning = context_->backend.leave_warning(); !warning.empty()) {
+      context_->leave.outcome->warning = std::move(warning);
+    }
     leave_done_ = true;
   }
   if (event.type == core::EventType::kStopEvicted) TellHolders(kHostIsEvicted);

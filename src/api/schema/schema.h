@@ -365,7 +365,8 @@ struct JoinAnswer {
 
 struct LeaveAnswer {
   int64_t asked = 0, confirmed = 0;
-  MUSTER_JSON_FIELDS(asked, confirmed)
+  IfSet<std::string> warning = {};
+  MUSTER_JSON_FIELDS(asked, confirmed, warning)
 };
 
 struct ReloadAnswer {

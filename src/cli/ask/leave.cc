@@ -19,6 +19,7 @@ struct ForceLeaveOptions {
 Outcome RunLeave(Context& context) {
   const auto answer = Ask<api::LeaveAnswer>(context, "POST", "/v1/leave");
   if (!answer.ok()) return answer.failure();
+  if (answer->warning) context.output.Warn(TerminalSafe(*answer->warning));
   PrintAnswer(context.output, answer->body, "", [&] {
     // Only a few members are asked, however many there are.
     context.output.DataLine(

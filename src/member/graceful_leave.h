@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "src/base/time.h"
+#include "src/core/guest_ports.h"
+#include "src/runtime/driver.h"
+#include "src/runtime/loop/timer.h"
+
+namespace muster::member {
+
+// The graceful shutdown of the agent and the library. Before the node leaves, it waits briefly for
+// a peer to confirm the events that this member has accepted. The leave ends with the node's event
+// kLeaveDone. The owner must call Close() before it closes the driver.
+class GracefulLeave {
+ public:
+  static constexpr Duration kDrainTimeout = Duration::Seconds(2);
+
+  GracefulLeave(runtime::Driver* driver, core::events::Port* events,
+                std::function<bool()> is_joining)
+      : driver_(*driver),
+        events_(*events),
+        is_joining_(std::move(is_joining)),
+        timer_(driver->loop()) {}
+
+  // Fails like Driver::Leave(). A second call during the wait does nothing.
+  absl::Status Begin();
+  bool has_begun() const { return !deadline_.is_never(); }
+  // Says that events are undelivered, if the node has begun to leave in spite of that.
+  const std::string& warning() const { return warning_; }
+  void Close() { timer_.Close(); }
+
+ private:
+  static constexpr uint64_t kPollMs = 5;
+
+  absl::Status LeaveWhenDrained();
+
+  runtime::Driver& driver_;
+  core::events::Port& events_;
+  const std::function<bool()> is_joining_;
+  runtime::Timer timer_;
+  TimePoint deadline_ = TimePoint::Never();
+  std::string warning_;
+};
+
+}  // namespace muster::member
