@@ -58,7 +58,9 @@ class PageTest(unittest.TestCase):
     def open(self, story, query=""):
         self.server.story = story
         self.browser.show()
+        self.browser.run("window.isPrevious = true")  # it can outlast the call below
         self.browser.open(self.server.url + query)
+        self.assertTrue(self.browser.wait("!window.isPrevious"), "it does not load")
         text = "(document.querySelector('#headline')?.textContent ?? 'Connecting')"
         # If its first requests take 5 s, the page reports that until they succeed.
         self.assertTrue(self.browser.wait(f"!/^(Connecting|No response)/.test({text})"),
