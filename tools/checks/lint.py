@@ -98,6 +98,7 @@ def flake8(paths: list[str]) -> Iterator[Run]:
 
 def mypy(paths: list[str]) -> Iterator[Run]:
     """One call for each folder, because files import their neighbours without the folder."""
+    cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
     folders = collections.defaultdict(list)
     for path in paths:
         folders[os.path.dirname(path)].append(path)
@@ -109,7 +110,7 @@ def mypy(paths: list[str]) -> Iterator[Run]:
                    "--allow-untyped-decorators", "--allow-subclassing-any", "--no-warn-return-any",
                    "--follow-imports=silent", "--ignore-missing-imports",
                    "--explicit-package-bases", "--scripts-are-modules", "--no-error-summary",
-                   "--cache-dir=/dev/null", *inside], inside[0])
+                   f"--cache-dir={cache}/muster-mypy/{folder}", *inside], inside[0])
 
 
 def eslint(paths: list[str]) -> Iterator[Run]:
