@@ -34,13 +34,14 @@ void BatchWatch::Check() {
   }
   if (!copies_ || is_moving_ || !pending_.can_write()) return;
   const store::JournalTime now = {runtime::UnixMicrosNow(), runtime::MonotonicNow()};
-  pending_.Write(&backlog_, added_.place, now, [this, mark = added_](bool is_written) {
+  pending_.Write(&backlog_, added_.place, link_, now, [this, mark = added_](bool is_written) {
     if (is_written) NoteStored(mark);
     Check();
   });
 }
 
-BatchWatch::Mark BatchWatch::BeginBatch(bool may_copy) {
+BatchWatch::Mark BatchWatch::BeginBatch(const store::PendingFile::Link& link, bool may_copy) {
+  link_ = link;
   if (may_copy) {
     slow_timer_.Start(timeout_ms_ / 4, [this] {
       copies_ = true;

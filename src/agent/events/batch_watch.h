@@ -43,7 +43,7 @@ class BatchWatch {
 
   // Both return the mark for the matching call below. `may_copy` false: the journal fails, so the
   // next start might not find a copy.
-  Mark BeginBatch(bool may_copy);
+  Mark BeginBatch(const store::PendingFile::Link& link, bool may_copy);
   Mark BeginMove();  // of the journal; the pending file moves with it
   void EndBatch(const Mark& mark, bool is_written);
   void EndMove(const Mark& mark, bool is_written);
@@ -62,7 +62,8 @@ class BatchWatch {
   const Hooks hooks_;
   PendingWriter pending_;
   runtime::Timer slow_timer_;
-  runtime::Timer late_timer_;  // active while entries wait for a write that is in progress
+  runtime::Timer late_timer_;      // active while entries wait for a write that is in progress
+  store::PendingFile::Link link_;  // of the current batch
   Mark added_;
   Mark stored_;
   bool copies_ = false;  // the current batch is slow

@@ -1,6 +1,7 @@
 #include "src/agent/events/event_keeper.h"
 
 #include <glog/logging.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <limits>
@@ -39,6 +40,25 @@ void LogUnstored(std::string_view event, size_t count, std::string_view detail) 
       << runtime::LogLine().Add("event", event).Add("events", count).Add("detail", detail).text();
 }
 
+bool HasLiveValues(const store::JournalBatch& state) {
+  return !std::ranges::all_of(state.retained, &UserEvent::is_removal);
+}
+
+void WarnIfKeysMayReturn(const store::Journal::Contents& past) {
+  if (past.away <= UserEvent::kRemovalKeptFor || past.label.keeps_removals) return;
+  LOG_IF(WARNING, HasLiveValues(past.state)) << runtime::DetailLine(
+      "events.outdated",
+      "removed keys may return, because this agent was stopped for more than 7 days, and its "
+      "retained values were stored while a member ran a version before 0.13.0; list the values "
+      "with 'muster retained', and remove each unwanted one with "
+      "'muster send NAME --key KEY --retain'");
+}
+
+bool HasSavedMembers(const std::string& folder) {
+  struct stat info {};
+  return stat((folder + "/members.jsonl").c_str(), &info) == 0 && info.st_size > 0;
+}
+
 }  // namespace
 
 // ---- Start and end ----
@@ -49,6 +69,7 @@ EventKeeper::EventKeeper(const Options& options)
       journal_(folder_.path(), options.limits),
       timer_(folder_.loop(), runtime::Timer::kBackground),
       sync_timer_(folder_.loop(), runtime::Timer::kBackground),
+      level_timer_(folder_.loop(), runtime::Timer::kBackground),
       backlog_(options.limits),
       watch_(folder_.loop(), folder_.path(), options.limits, options.patience_ms, &backlog_,
              {.on_stored =
@@ -76,6 +97,8 @@ void EventKeeper::Load(uint64_t epoch) {
   auto awaited = folder_.Await([this] { return journal_.Load(Now()); });
   if (awaited) {
     LogNotices(journal_.TakeNotices());
+    had_peers_ =
+        folder_.Await([path = folder_.path()] { return HasSavedMembers(path); }).value_or(true);
   } else {
     awaited.emplace(Error(errors::kDiskHangs, "cannot read events.db: the disk is not responding"));
   }
@@ -84,6 +107,8 @@ void EventKeeper::Load(uint64_t epoch) {
   folder_.Note(member::FolderWriter::kEvents, loaded.status());
   store::JournalBatch past;
   if (loaded.ok()) {
+    WarnIfKeysMayReturn(*loaded);
+    label_ = loaded->label;
     start_.away = loaded->away;
     past = std::move(loaded->state);
     // A full disk can have kept the epoch of an earlier run from being saved.
@@ -129,6 +154,8 @@ void EventKeeper::LoadLate() {
 }
 
 void EventKeeper::TakePast(store::Journal::Contents past) {
+  WarnIfKeysMayReturn(past);
+  label_ = past.label;
   store::JournalBatch& next = backlog_.next();
   std::optional<Sequence> skipped_after;
   for (store::JournalCursor& cursor : past.state.cursors) {
@@ -143,7 +170,7 @@ void EventKeeper::TakePast(store::Journal::Contents past) {
   for (JournalEntry& gap : unread_->Read(past.state, skipped_after)) {
     AddEntry(std::move(gap), runtime::MonotonicNow());
   }
-  if (past.state.retained.empty()) return;
+  if (!HasLiveValues(past.state)) return;
   LOG(WARNING) << runtime::DetailLine("events.reopened",
                                       "events.db is readable again; run 'muster restart' to load "
                                       "the retained values that no other member has");
@@ -162,9 +189,9 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
   ShowAll();
   backlog_.EndWrite(true);
   unread_.reset();
-  const auto move = [this, cluster, last = std::move(last), now = Now(),
+  const auto move = [this, cluster, last = std::move(last), now = Now(), label = NextLabel(),
                      shelf = store::JournalShelf(folder_.path())] {
-    journal_.Write(last, now).IgnoreError();  // the senders were told if the disk fails
+    journal_.Write(last, now, label).IgnoreError();  // the senders were told if the disk fails
     return journal_.BeginAnew([&] { return shelf.SetAside(cluster); }, now);
   };
   const auto end = [this, done = std::move(done),
@@ -177,6 +204,7 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
     backlog_.next().cursors.push_back(*cursors_.Find(cursor.name));
   }
   has_written_ = false;
+  label_.stamp = 0;
   released_ = Sequence();
   forget();
   Plan();
@@ -195,6 +223,7 @@ void EventKeeper::Close() {
   timer_.Close();
   watch_.Close();
   sync_timer_.Close();
+  level_timer_.Close();
   posts_.Close();
   ShowAll();  // member events behind them belong to the history
 }
@@ -219,7 +248,7 @@ void EventKeeper::Hurry() {
   cursors_.Sweep(&backlog_.next());
   // The disk may have got room just before a restart.
   const bool may_write = !is_failing_ || timer_.now_ms() >= last_write_ms_ + kPauseMs;
-  if (backlog_.has_next() && may_write) BeginWrite();
+  if (HasChanges() && may_write) BeginWrite();
   if (is_closing_) folder_.Run([this] { journal_.Close(); });
 }
 
@@ -272,6 +301,10 @@ void EventKeeper::OnReports(const std::vector<EventReport>& reports) {
 
 void EventKeeper::Take(const EventReport& report) {
   store::JournalBatch& next = backlog_.next();
+  // An old removal that replaces nothing. Thousands of them must not displace the history.
+  if (report.kind == EventReport::Kind::kValue && !report.is_shown) {
+    return next.retained.push_back(report.event);
+  }
   JournalEntry entry;
   switch (report.kind) {
     case EventReport::Kind::kReceipts:
@@ -316,6 +349,27 @@ void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
 
 // ---- Writing ----
 
+bool EventKeeper::KeepsRemovals() const {
+  if (node_.port == nullptr) return label_.keeps_removals;
+  // Until an agent has reached its peers, it sees only its own level.
+  const bool knows_level = !had_peers_ || node_.port->proof().is_whole;
+  return node_.port->stats().keeps_removals && (label_.keeps_removals || knows_level);
+}
+
+void EventKeeper::WatchLevel() {
+  if (is_closing_ || level_timer_.is_active()) return;
+  level_timer_.Start(kLevelPollMs, [this] { Plan(); });
+}
+
+bool EventKeeper::HasChanges() const {
+  // A new journal has no values whose level could matter.
+  return backlog_.has_next() || (label_.stamp != 0 && KeepsRemovals() != label_.keeps_removals);
+}
+
+store::Journal::Label EventKeeper::NextLabel() const {
+  return {store::Journal::NextStamp(label_.stamp, Now()), KeepsRemovals()};
+}
+
 bool EventKeeper::HasBatches(size_t count) {
   return backlog_.next().entries.size() >= count * kFullEvents ||
          backlog_.next_bytes() >= count * kFullBytes;
@@ -325,11 +379,12 @@ void EventKeeper::Plan() {
   if (node_.port != nullptr) node_.port->SetBehind(HasBatches(kBehindAfter));
   if (backlog_.is_writing()) return watch_.Check();
   if (is_closing_) return;
+  if (!label_.keeps_removals) WatchLevel();
   const uint64_t now_ms = timer_.now_ms();
   uint64_t delay_ms = kPauseWithoutReadersMs;
   if (is_failing_) {
     delay_ms = kRetryMs;
-  } else if (!backlog_.has_next()) {
+  } else if (!HasChanges()) {
     if (has_written_) delay_ms = kLifeSignMs;
   } else if (is_urgent_ || HasBatches(1)) {
     delay_ms = 0;
@@ -363,13 +418,18 @@ void EventKeeper::BeginWrite() {
   }
   StartTimer(kRetryMs);
   const store::JournalBatch& batch = backlog_.BeginWrite();
-  const BatchWatch::Mark last = watch_.BeginBatch(/*may_copy=*/!is_failing_);
+  const store::Journal::Label label = NextLabel();
+  const BatchWatch::Mark last =
+      watch_.BeginBatch({label_.stamp, label.stamp}, /*may_copy=*/!is_failing_);
   if (node_.port != nullptr && !is_failing_) node_.port->SetBehind(false);
   if (unread_ && !unread_->is_read()) return LoadLate();
   folder_.Write(
       member::FolderWriter::kEvents,
-      [this, &batch, now = Now()] { return journal_.Write(batch, now); },
-      [this, last](const absl::Status& status) { EndWrite(status, last); });
+      [this, &batch, label, now = Now()] { return journal_.Write(batch, now, label); },
+      [this, last, label](const absl::Status& status) {
+        if (status.ok()) label_ = label;
+        EndWrite(status, last);
+      });
 }
 
 void EventKeeper::EndWrite(const absl::Status& status, const BatchWatch::Mark& last) {
@@ -423,6 +483,7 @@ void EventKeeper::ShowAll() { ShowUntil(kEnd); }
 
 void EventKeeper::Publish(std::function<void(const Sequence& place)> publish) {
   stream_.PlaceOther(std::move(publish));
+  WatchLevel();  // an older member may have joined
   if (!stream_.is_anybody_waiting()) return;
   is_urgent_ = true;
   Plan();

@@ -62,6 +62,8 @@ class EventKeeper : public api::UserEvents {
   static constexpr uint64_t kLifeSignMs = uint64_t{24} * 3600 * 1000;
   // Cursors are swept with the first batch after this time.
   static constexpr uint64_t kSweepMs = uint64_t{3600} * 1000;
+  // No event reports that the level of the cluster has risen, so it is polled until then.
+  static constexpr uint64_t kLevelPollMs = 1000;
 
   struct Options {
     member::FolderWriter* folder = nullptr;
@@ -135,6 +137,10 @@ class EventKeeper : public api::UserEvents {
   void TakePast(store::Journal::Contents past);
   void Take(const core::EventReport& report);
   void AddEntry(store::JournalEntry entry, TimePoint time);
+  bool KeepsRemovals() const;
+  void WatchLevel();
+  bool HasChanges() const;
+  store::Journal::Label NextLabel() const;
   bool HasBatches(size_t count);  // whether so many full ones wait
   void Plan();                    // sets the timer, or begins a batch at once
   void StartTimer(uint64_t delay_ms);
@@ -155,6 +161,9 @@ class EventKeeper : public api::UserEvents {
   runtime::PostQueue posts_;
   runtime::Timer timer_;       // for the next batch, or for the report that the present one hangs
   runtime::Timer sync_timer_;  // active while a batch is written, but not synced
+  runtime::Timer level_timer_;
+  store::Journal::Label label_;       // of the last batch that was written
+  bool had_peers_ = true;             // in an earlier run
   std::optional<UnreadPast> unread_;  // set if this run began without its file
   EventBacklog backlog_;
   BatchWatch watch_;

@@ -6,7 +6,7 @@
 namespace muster::agent {
 
 void PendingWriter::Write(EventBacklog* backlog, const Sequence& last,
-                          const store::JournalTime& now,
+                          const store::PendingFile::Link& link, const store::JournalTime& now,
                           std::function<void(bool is_written)> done) {
   const bool appends = std::exchange(appends_, true);
   store::JournalBatch batch = backlog->CopyAfter(appends ? last_ : Sequence());
@@ -14,9 +14,10 @@ void PendingWriter::Write(EventBacklog* backlog, const Sequence& last,
   is_writing_ = true;
   const auto is_written = std::make_shared<bool>(false);
   worker_.Push(
-      [this, appends, batch = std::move(batch), now, is_written] {
+      [this, appends, batch = std::move(batch), link, now, is_written] {
         *is_written =
-            (appends ? file_.Append(batch, now, bytes_max_) : file_.Replace(batch, now)).ok();
+            (appends ? file_.Append(batch, link, now, bytes_max_) : file_.Replace(batch, link, now))
+                .ok();
       },
       [this, is_written, done = std::move(done)] {
         is_writing_ = false;

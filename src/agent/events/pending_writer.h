@@ -26,8 +26,8 @@ class PendingWriter {
   bool can_write() const { return !is_writing_ && !has_failed_; }
   // Writes the entries of the backlog that the file does not have yet. The backlog ends at `last`.
   // `done` runs later, on the loop.
-  void Write(EventBacklog* backlog, const Sequence& last, const store::JournalTime& now,
-             std::function<void(bool is_written)> done);
+  void Write(EventBacklog* backlog, const Sequence& last, const store::PendingFile::Link& link,
+             const store::JournalTime& now, std::function<void(bool is_written)> done);
   // The journal now has the entries up to this place. The next write replaces the file, so that it
   // never grows beyond the backlog of one batch.
   void OnJournalWritten(const Sequence& last);

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "src/base/hash.h"
 #include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
 #include "src/store/disk/error_codes.h"
@@ -25,6 +26,11 @@ constexpr std::string_view kLifeSign = "t";
 // Versions before 0.8.0 skip these two.
 constexpr char kLargeValue = 'l';
 constexpr std::string_view kOwnLifeSign = "u";
+// Versions before 0.13.0 skip this one.
+constexpr std::string_view kLastBatch = "b";
+
+// EraseForgotten() reads every value and removal, so it does not run with each life sign.
+constexpr Duration kEraseForgottenEvery = Duration::Seconds(24 * 3600);
 
 // A checkpoint syncs the file, so it is the only slow part of a batch. This makes it rare: the log
 // grows to 4 MiB.
@@ -52,7 +58,27 @@ void DropOutdated(bool may_be_removed, std::vector<UserEventRef>* values,
   for (auto& [subject, value] : newest) values->push_back(std::move(value));
 }
 
+// Of the removals from before `oldest`, keeps those with the highest ranks.
+void LimitOldRemovals(TimePoint oldest, std::vector<UserEventRef>* values,
+                      std::vector<std::string>* forgotten) {
+  const auto old = std::stable_partition(values->begin(), values->end(), [&](const auto& value) {
+    return !value->is_removal() || value->sent_at >= oldest;
+  });
+  constexpr auto kKept = static_cast<ptrdiff_t>(UserEvent::kRemovalsMax);
+  if (values->end() - old <= kKept) return;
+  std::nth_element(old, old + kKept, values->end(),
+                   [](const auto& a, const auto& b) { return a->rank() > b->rank(); });
+  for (auto it = old + kKept; it != values->end(); ++it) forgotten->push_back(KeyOf(**it));
+  values->erase(old + kKept, values->end());
+}
+
 }  // namespace
+
+uint64_t Journal::NextStamp(uint64_t previous, const JournalTime& now) {
+  const uint64_t time = HashCombine(static_cast<uint64_t>(now.wall_us),
+                                    static_cast<uint64_t>(now.monotonic.micros()));
+  return HashCombine(previous, time) | 1;
+}
 
 absl::Status Journal::Use(SqliteConnection opened) {
   Close();
@@ -98,14 +124,16 @@ absl::StatusOr<Journal::Contents> Journal::Load(const JournalTime& now) {
 }
 
 absl::Status Journal::RecoverPending(const JournalTime& now, Contents* contents) {
-  MUSTER_ASSIGN_OR_RETURN(const JournalBatch batch, pending_.Read(contents->newest, now));
+  const Label last = contents->label;
+  MUSTER_ASSIGN_OR_RETURN(const JournalBatch batch,
+                          pending_.Read(last.stamp, contents->newest, now));
   if (batch.entries.empty()) return absl::OkStatus();
   Duration away = contents->away;
   if (away == Duration::Max()) {
     // The last run crashed while it created the journal.
     away = Duration::Micros(std::max<int64_t>(now.wall_us - batch.entries.back().time_us, 0));
   }
-  MUSTER_RETURN_IF_ERROR(Write(batch, now));
+  MUSTER_RETURN_IF_ERROR(Write(batch, now, {NextStamp(last.stamp, now), last.keeps_removals}));
   MUSTER_RETURN_IF_ERROR(ReadAll(now, contents));
   contents->away = away;
   return absl::OkStatus();
@@ -130,10 +158,7 @@ absl::StatusOr<Journal::Contents> Journal::LoadLate(const JournalTime& now, cons
   if (needs_restart_) return unusable_;
   Error cause = Error::Of(unusable_);
   MUSTER_ASSIGN_OR_RETURN(Contents contents, Load(now));
-  // A new sign of life would make the next run trust these values.
-  const bool is_outdated =
-      contents.away > UserEvent::kRemovalKeptFor && !contents.state.retained.empty();
-  if (!is_outdated && contents.newest <= start) return contents;
+  if (contents.newest <= start) return contents;
   Close();
   needs_restart_ = true;
   cause.fact = path_ + " could not be read when the agent started";
@@ -165,22 +190,29 @@ absl::Status Journal::OpenToRead() {
 absl::Status Journal::ReadAll(const JournalTime& now, Contents* contents) {
   *contents = {};
   clock_.Begin(now);
-  bool notes_readers = false;
+  std::string life_sign;
   // The clock comes first, because the other rows need it.
   MUSTER_RETURN_IF_ERROR(tables_->VisitState([&](std::string_view key, std::string_view record) {
-    if (key != kLifeSign) return;
-    contents->away = clock_.Continue(now, record);
-    notes_readers = NotesReaders(record);
+    if (key == kLifeSign) life_sign = record;
+    if (key == kLastBatch) contents->label.stamp = DecodeStamp(record);
   }));
+  if (!life_sign.empty()) contents->away = clock_.Continue(now, life_sign);
+  contents->label.keeps_removals = KeepsRemovals(life_sign);
   std::vector<std::string> forgotten;
   MUSTER_RETURN_IF_ERROR(ReadState(now, &contents->state, &forgotten));
-  if (!notes_readers) {
+  if (!NotesReaders(life_sign)) {
     for (JournalCursor& cursor : contents->state.cursors) cursor.read_at.reset();
   }
   MUSTER_RETURN_IF_ERROR(CountRows(&contents->state.entries));
   if (!contents->state.entries.empty()) contents->newest = contents->state.entries.back().place;
   for (const JournalCursor& cursor : contents->state.cursors) {
     contents->newest = std::max(contents->newest, cursor.after);
+  }
+  if (contents->label.stamp == 0 && !life_sign.empty()) {
+    // The file of an older version must differ from a new file, and from its own earlier copies.
+    Digest digest;
+    digest.Add(life_sign + contents->newest.ToString());
+    contents->label.stamp = digest.value() | 1;
   }
   return absl::OkStatus();
 }
@@ -206,35 +238,44 @@ absl::Status Journal::ReadState(const JournalTime& now, JournalBatch* state,
             state->senders.push_back(sender);
           }
         } else if (key.starts_with(kRetained) || key.starts_with(kLargeValue)) {
-          UserEventRef event = DecodeEvent(record, clock_);
-          if (event->payload.empty() && event->sent_at < oldest) {
-            forgotten->emplace_back(key);
-          } else {
-            state->retained.push_back(std::move(event));
-          }
+          state->retained.push_back(DecodeEvent(record, clock_));
         }
       });
+  // A removal is erased only together with a life sign, so the downtime since then does not count.
   const bool may_be_removed =
-      life_sign != own_life_sign &&
-      TimeOf(own_life_sign, clock_) < now.monotonic - UserEvent::kRemovalKeptFor;
+      TimeOf(own_life_sign, clock_) < TimeOf(life_sign, clock_) - UserEvent::kRemovalKeptFor;
   DropOutdated(may_be_removed, &state->retained, forgotten);
+  LimitOldRemovals(oldest, &state->retained, forgotten);
   return status;
 }
 
 // ---- Writing ----
 
-absl::Status Journal::Write(const JournalBatch& batch, const JournalTime& now) {
+absl::Status Journal::Write(const JournalBatch& batch, const JournalTime& now, const Label& label) {
   MUSTER_RETURN_IF_ERROR(unusable_);
   MUSTER_RETURN_IF_ERROR(Judge(absl::OkStatus()));
   MUSTER_RETURN_IF_ERROR(Judge(OpenToWrite()));
-  const bool with_life_sign = !life_sign_ || now.monotonic - *life_sign_ >= kLifeSignEvery;
-  const absl::Status status =
-      connection_->InTransaction([&] { return WriteAll(batch, now, with_life_sign); });
+  const bool sweeps = !life_sign_ || now.monotonic - swept_at_ >= kEraseForgottenEvery;
+  const bool with_life_sign = !life_sign_ || now.monotonic - *life_sign_ >= kLifeSignEvery ||
+                              label.keeps_removals != keeps_removals_;
+  const absl::Status status = connection_->InTransaction([&]() -> absl::Status {
+    // First, because it erases outdated values, and the batch may have them anew.
+    if (sweeps) MUSTER_RETURN_IF_ERROR(EraseForgotten(now));
+    if (with_life_sign) {
+      const std::string life_sign = clock_.LifeSign(now, label.keeps_removals);
+      MUSTER_RETURN_IF_ERROR(tables_->Put(kOwnLifeSign, life_sign));
+      MUSTER_RETURN_IF_ERROR(tables_->Put(kLifeSign, life_sign));
+    }
+    MUSTER_RETURN_IF_ERROR(tables_->Put(kLastBatch, EncodeStamp(label.stamp)));
+    return WriteAll(batch);
+  });
   if (!status.ok()) {
     trimmer_.reset();
     return Judge(status);
   }
   if (with_life_sign) life_sign_ = now.monotonic;
+  if (sweeps) swept_at_ = now.monotonic;
+  keeps_removals_ = label.keeps_removals;
   if (batch.entries.empty()) Rest();
   return absl::OkStatus();
 }
@@ -267,11 +308,8 @@ absl::Status Journal::CountRows(std::vector<JournalEntry>* entries) {
   });
 }
 
-absl::Status Journal::WriteAll(const JournalBatch& batch, const JournalTime& now,
-                               bool with_life_sign) {
+absl::Status Journal::WriteAll(const JournalBatch& batch) {
   if (!trimmer_) MUSTER_RETURN_IF_ERROR(CountRows(nullptr));
-  // First, because it erases outdated values, and the batch may have them anew.
-  if (with_life_sign) MUSTER_RETURN_IF_ERROR(NoteLife(now));
   for (const JournalEntry& entry : batch.entries) {
     // No reader gets it, and no member needs it: its key has a newer value.
     if (entry.event && entry.event->is_large() && !entry.is_shown) continue;
@@ -296,13 +334,12 @@ absl::Status Journal::WriteAll(const JournalBatch& batch, const JournalTime& now
   return trimmer_->Trim(&*tables_);
 }
 
-absl::Status Journal::NoteLife(const JournalTime& now) {
+absl::Status Journal::EraseForgotten(const JournalTime& now) {
   JournalBatch ignored;
   std::vector<std::string> forgotten;
   MUSTER_RETURN_IF_ERROR(ReadState(now, &ignored, &forgotten));
   for (const std::string& key : forgotten) MUSTER_RETURN_IF_ERROR(tables_->Erase(key));
-  MUSTER_RETURN_IF_ERROR(tables_->Put(kOwnLifeSign, clock_.LifeSign(now)));
-  return tables_->Put(kLifeSign, clock_.LifeSign(now));
+  return absl::OkStatus();
 }
 
 // If the file is damaged or gone, this run does not use it any more: a new one would lack most of

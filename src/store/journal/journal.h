@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -27,8 +28,8 @@ namespace muster::store {
 // that was written; a power cut can lose what came after Sync(). README.md has the reasons.
 class Journal {
  public:
-  // The oldest removals and senders that Load() returns. The core forgets them after a week, so it
-  // decides.
+  // Load() returns all senders and removals up to this age, and the UserEvent::kRemovalsMax older
+  // removals with the highest rank. That is more than the core keeps, so the core decides.
   static constexpr Duration kMemory = Duration::Seconds(8 * 24 * 3600);
 
   // Write() notes the time at most this often, so that the next run knows how long it was away. An
@@ -40,7 +41,16 @@ class Journal {
   Journal(const Journal&) = delete;
   Journal& operator=(const Journal&) = delete;
 
+  // What the file records about its last batch.
+  struct Label {
+    // Identifies the batch among those of all journals, for PendingFile::Link. 0: there is none.
+    uint64_t stamp = 0;
+    bool keeps_removals = false;  // no member let removals expire
+  };
+  static uint64_t NextStamp(uint64_t previous, const JournalTime& now);
+
   struct Contents {
+    Label label;
     JournalBatch state;  // all that the core and the cursors need
     // Since the last run, or a little longer: see kLifeSignEvery. Max(): the file is new.
     Duration away = Duration::Max();
@@ -49,7 +59,7 @@ class Journal {
   // Reads the file at the start. This also works on a full or read-only disk. A damaged file is
   // renamed, as presence.db is. A missing one is no error: the first Write() creates it. After any
   // other error, later calls fail with it, because this run knows nothing of the file. Events that
-  // a crash has left in the PendingFile are first moved into the journal.
+  // a crash has left in the PendingFile are first moved into the journal, if they continue it.
   absl::StatusOr<Contents> Load(const JournalTime& now);
   // Another try, after Load() has failed. The places of this run are above `start`. Fails for good
   // if only a new run can continue the file.
@@ -57,7 +67,8 @@ class Journal {
 
   // Writes a batch. Then drops the oldest events beyond the limits. After an error, try again: the
   // disk may be full only for a while. An empty batch is a sign of life.
-  absl::Status Write(const JournalBatch& batch, const JournalTime& now);
+  absl::Status Write(const JournalBatch& batch, const JournalTime& now,
+                     const Label& label = {0, false});
 
   // Makes all batches until now safe from a power cut. It writes nothing new.
   absl::Status Sync();
@@ -91,8 +102,8 @@ class Journal {
   absl::Status OpenToWrite();
   // For the trimmer. Also adds them to `entries`, unless that is null.
   absl::Status CountRows(std::vector<JournalEntry>* entries);
-  absl::Status WriteAll(const JournalBatch& batch, const JournalTime& now, bool with_life_sign);
-  absl::Status NoteLife(const JournalTime& now);
+  absl::Status WriteAll(const JournalBatch& batch);
+  absl::Status EraseForgotten(const JournalTime& now);
   absl::Status Judge(absl::Status status);
   void Rest();
 
@@ -105,6 +116,8 @@ class Journal {
   std::vector<std::string> notices_;
   JournalClock clock_;
   std::optional<TimePoint> life_sign_;  // the last one of this run
+  bool keeps_removals_ = false;         // in that life sign
+  TimePoint swept_at_;                  // the last EraseForgotten(); valid if `life_sign_` is set
   bool can_write_ = false;
   std::optional<SqliteConnection> connection_;
   std::optional<JournalTables> tables_;

@@ -128,11 +128,12 @@ Duration JournalClock::Continue(const JournalTime& now, std::string_view life_si
   return away;
 }
 
-std::string JournalClock::LifeSign(const JournalTime& now) const {
+std::string JournalClock::LifeSign(const JournalTime& now, bool keeps_removals) const {
   Record record;
   record.set_wall_us(now.wall_us);
   record.set_clock_us(ToFile(now.monotonic));
   record.set_version(kNotesReaders);
+  record.set_keeps_removals(keeps_removals);
   return record.SerializeAsString();
 }
 
@@ -226,6 +227,16 @@ TimePoint TimeOf(std::string_view life_sign, const JournalClock& clock) {
 bool NotesReaders(std::string_view life_sign) {
   return Parse(life_sign).version() >= kNotesReaders;
 }
+
+bool KeepsRemovals(std::string_view life_sign) { return Parse(life_sign).keeps_removals(); }
+
+std::string EncodeStamp(uint64_t stamp) {
+  Record record;
+  record.set_stamp(stamp);
+  return record.SerializeAsString();
+}
+
+uint64_t DecodeStamp(std::string_view bytes) { return Parse(bytes).stamp(); }
 
 // ---- Keys ----
 

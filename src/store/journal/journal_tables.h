@@ -28,7 +28,7 @@ class JournalClock {
   void Begin(const JournalTime& now);
   // Goes on after the last life sign, and returns the time since then.
   Duration Continue(const JournalTime& now, std::string_view life_sign);
-  std::string LifeSign(const JournalTime& now) const;
+  std::string LifeSign(const JournalTime& now, bool keeps_removals = false) const;
 
   // A file can hold any number, so these saturate.
   int64_t ToFile(TimePoint time) const { return (time + offset_).micros(); }
@@ -53,6 +53,10 @@ JournalCursor DecodeCursor(std::string_view name, std::string_view bytes,
 TimePoint TimeOf(std::string_view life_sign, const JournalClock& clock);
 // Whether the run that wrote this life sign kept JournalCursor::read_at up to date.
 bool NotesReaders(std::string_view life_sign);
+bool KeepsRemovals(std::string_view life_sign);
+
+std::string EncodeStamp(uint64_t stamp);
+uint64_t DecodeStamp(std::string_view bytes);
 
 // A place as one number, in the same order. Places that no agent gives out become the highest
 // numbers.

@@ -38,10 +38,13 @@ uint64_t TakePendingWord(std::string_view* bytes) {
   return word;
 }
 
-std::string EncodePending(const JournalBatch& batch, const JournalTime& now) {
+std::string EncodePending(const JournalBatch& batch, const PendingFile::Link& link,
+                          const JournalTime& now) {
   JournalClock clock;
   clock.Begin(now);
   proto::PendingBatch message;
+  message.set_previous_stamp(link.previous);
+  message.set_delayed_stamp(link.delayed);
   for (const JournalEntry& entry : batch.entries) {
     message.add_places(PackPlace(entry.place));
     message.add_entries(Encode(entry, clock));
@@ -76,12 +79,13 @@ std::optional<proto::PendingBatch> TakePendingBatch(std::string_view* bytes) {
 
 }  // namespace
 
-absl::Status PendingFile::Replace(const JournalBatch& batch, const JournalTime& now) const {
+absl::Status PendingFile::Replace(const JournalBatch& batch, const Link& link,
+                                  const JournalTime& now) const {
   const std::string fresh = path_ + ".new";
   unlink(fresh.c_str());
   const Descriptor file(open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file.get() < 0) return FileError("create", fresh, errno);
-  absl::Status status = WriteAll(file.get(), fresh, EncodePending(batch, now));
+  absl::Status status = WriteAll(file.get(), fresh, EncodePending(batch, link, now));
   if (status.ok() && rename(fresh.c_str(), path_.c_str()) != 0) {
     status = FileError("rename", fresh, errno);
   }
@@ -89,16 +93,16 @@ absl::Status PendingFile::Replace(const JournalBatch& batch, const JournalTime& 
   return status;
 }
 
-absl::Status PendingFile::Append(const JournalBatch& batch, const JournalTime& now,
-                                 size_t bytes_max) const {
+absl::Status PendingFile::Append(const JournalBatch& batch, const Link& link,
+                                 const JournalTime& now, size_t bytes_max) const {
   const Descriptor file(open(path_.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW));
   struct stat info {};
   if (file.get() < 0 || fstat(file.get(), &info) != 0) return FileError("open", path_, errno);
   if (static_cast<size_t>(info.st_size) >= bytes_max) return FileError("write", path_, EFBIG);
-  return WriteAll(file.get(), path_, EncodePending(batch, now));
+  return WriteAll(file.get(), path_, EncodePending(batch, link, now));
 }
 
-absl::StatusOr<JournalBatch> PendingFile::Read(const Sequence& after,
+absl::StatusOr<JournalBatch> PendingFile::Read(uint64_t stamp, const Sequence& after,
                                                const JournalTime& now) const {
   JournalBatch batch;
   struct stat info {};
@@ -110,6 +114,8 @@ absl::StatusOr<JournalBatch> PendingFile::Read(const Sequence& after,
   clock.Begin(now);
   std::string_view rest = text;
   while (const std::optional<proto::PendingBatch> message = TakePendingBatch(&rest)) {
+    const bool has_link = message->delayed_stamp() != 0;  // 0.12.0 wrote none
+    if (has_link && stamp != message->previous_stamp() && stamp != message->delayed_stamp()) break;
     for (int i = 0; i < message->entries_size(); ++i) {
       const Sequence place = UnpackPlace(message->places(i));
       if (place <= after) continue;

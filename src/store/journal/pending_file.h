@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
@@ -16,16 +17,26 @@ class PendingFile {
  public:
   static constexpr char kSuffix[] = "-pending";
 
+  // The stamps of the two batches after which the file continues the journal without a hole. The
+  // batch after them contains all the remaining entries of the file.
+  struct Link {
+    uint64_t previous = 0;  // the last one that was written; 0: the journal is new
+    uint64_t delayed = 0;   // the one that is being written
+  };
+
   explicit PendingFile(const std::string& folder) : path_(folder + "/events.db" + kSuffix) {}
 
   // Both write the entries and the senders of the batch. Append() fails if the file already has
   // `bytes_max` bytes. After an error, the file can end in a partial batch, so do not append to it.
-  absl::Status Replace(const JournalBatch& batch, const JournalTime& now) const;
-  absl::Status Append(const JournalBatch& batch, const JournalTime& now, size_t bytes_max) const;
+  absl::Status Replace(const JournalBatch& batch, const Link& link, const JournalTime& now) const;
+  absl::Status Append(const JournalBatch& batch, const Link& link, const JournalTime& now,
+                      size_t bytes_max) const;
 
   // Returns the entries after this place, with their senders and retained values. It stops at a
-  // partial or damaged batch. A missing file is not an error.
-  absl::StatusOr<JournalBatch> Read(const Sequence& after, const JournalTime& now) const;
+  // partial or damaged batch. The result is empty if the file is missing, or is not linked to
+  // `stamp`, which is that of the journal's last batch.
+  absl::StatusOr<JournalBatch> Read(uint64_t stamp, const Sequence& after,
+                                    const JournalTime& now) const;
 
   // A file that remains is harmless, because Read() skips the entries that the journal has.
   void Remove() const;

@@ -447,6 +447,20 @@ TIMING_TEST_F(EventKeeperTest, EventsBehindAnFsyncAreStoredInThePendingFile,
   EXPECT_EQ(seen_, OnDisk());
 }
 
+TEST_F(EventKeeperTest, AHiddenRemovalIsStoredButReachesNoReader) {
+  auto removal = std::make_shared<UserEvent>(*node_->Event(kPeer, {6, 1}, ""));
+  removal->key = "gone";
+  removal->version = 2;
+  node_->Report({.kind = EventReport::Kind::kValue, .event = removal, .is_shown = false});
+  node_->Receive("1");
+  EXPECT_TRUE(WaitSeen({"peer:1"}));
+  Stop();
+  Start();
+  EXPECT_EQ(Read({}), Strings{"peer:1"});
+  ASSERT_EQ(start_.retained.size(), 1u);
+  EXPECT_EQ(start_.retained[0]->key, "gone");
+}
+
 TEST_F(EventKeeperTest, EachResponseSaysSoUntilTheWritesHaveCaughtUp) {
   Stop();
   Start(EventKeeper::kPatienceMs);

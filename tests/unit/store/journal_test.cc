@@ -342,7 +342,7 @@ TEST_F(JournalTest, AChangeOfTheWallClockMakesNothingOlder) {
   EXPECT_EQ(monotonic_ - loaded_.state.entries[0].event->sent_at, Duration::Seconds(4000));
 }
 
-TEST_F(JournalTest, RemovalsAndSilentSendersAreForgotten) {
+TEST_F(JournalTest, SilentSendersAreForgottenButRemovalsAreNot) {
   UserEvent removal = Keyed(1, 1, "gone");
   removal.payload.clear();
   removal.version = 2;
@@ -358,13 +358,46 @@ TEST_F(JournalTest, RemovalsAndSilentSendersAreForgotten) {
   EXPECT_EQ(loaded_.state.senders.size(), 1u);
   Pass(Duration::Seconds(1));
   Open();
-  EXPECT_EQ(loaded_.state.retained.size(), 1u);
+  EXPECT_EQ(loaded_.state.retained.size(), 2u);
   EXPECT_TRUE(loaded_.state.senders.empty());
   // The next sign of life removes them from the file.
   const auto rows = [this] { return Sql("SELECT count(*) FROM state"); };
-  EXPECT_EQ(rows(), "5");
+  EXPECT_EQ(rows(), "6");
   ASSERT_TRUE(journal->Write({}, now()).ok());
-  EXPECT_EQ(rows(), "3");
+  EXPECT_EQ(rows(), "5");
+}
+
+TEST_F(JournalTest, OnlyOldRemovalsWithTheLowestRanksAreEvicted) {
+  const auto journal = Open();
+  const auto remove = [&](uint64_t first, uint64_t count) {
+    JournalBatch batch;
+    for (uint64_t version = first; version < first + count; ++version) {
+      UserEvent removal = Keyed(1, version, std::to_string(version));
+      removal.payload.clear();
+      removal.version = version;
+      batch.retained.push_back(std::make_shared<const UserEvent>(removal));
+    }
+    ASSERT_TRUE(journal->Write(batch, now()).ok());
+  };
+  remove(2, UserEvent::kRemovalsMax + 2);
+  Pass(Journal::kMemory * 2);
+  remove(1, 1);
+  EXPECT_EQ(Sql("SELECT count(*) FROM state WHERE length(key) > 1"),
+            std::to_string(UserEvent::kRemovalsMax + 1));
+  Open();
+  EXPECT_EQ(loaded_.state.retained.size(), UserEvent::kRemovalsMax + 1);
+  for (const UserEventRef& removal : loaded_.state.retained) {
+    ASSERT_TRUE(removal->version == 1 || removal->version > 3);
+  }
+}
+
+TEST_F(JournalTest, EachChangeOfTheLevelIsRecorded) {
+  const auto journal = Open();
+  for (const bool keeps_removals : {true, false, true}) {
+    ASSERT_TRUE(journal->Write({}, now(), {1, keeps_removals}).ok());
+    Open();
+    EXPECT_EQ(loaded_.label.keeps_removals, keeps_removals);
+  }
 }
 
 // ---- Other versions of Muster ----
@@ -522,12 +555,12 @@ TEST_F(UnreadableJournal, NeedsARestartIfItsEventsWouldComeBehindNewerOnes) {
   EXPECT_EQ(journal_->Write(Batch(1, Event(1, 2)), now()), status);
 }
 
-TEST_F(UnreadableJournal, NeedsARestartIfItsValuesMayBeRemoved) {
+TEST_F(UnreadableJournal, IsReadLaterHoweverOldItsValuesAre) {
   JournalBatch batch;
   batch.retained.push_back(Entry(1, Keyed(1, 1, "key")).event);
   ASSERT_TRUE(Open()->Write(batch, now()).ok());
   Pass(Journal::kMemory);
-  EXPECT_FALSE(LoadLate({4, 0}).ok());
+  EXPECT_EQ(LoadLate({4, 0}).value_or(Journal::Contents()).state.retained.size(), 1u);
 }
 
 class LargeValueOnDisk : public JournalTest {
@@ -588,7 +621,7 @@ TEST_F(LargeValueOnDisk, DoesNotReturnAfterAnOlderVersionHasRemovedIt) {
   EXPECT_EQ(ValuesOnDisk(), Sizes{0});
   ASSERT_TRUE(Open()->Write({}, now()).ok());
   Pass(Journal::kMemory * 2);
-  EXPECT_EQ(ValuesOnDisk(), Sizes{});
+  EXPECT_EQ(ValuesOnDisk(), Sizes{0});
 }
 
 TEST_F(LargeValueOnDisk, OutlivesAnOlderVersionForAWeek) {
@@ -596,6 +629,8 @@ TEST_F(LargeValueOnDisk, OutlivesAnOlderVersionForAWeek) {
   PutAsOlder("t", clock_.LifeSign(now()));
   EXPECT_EQ(ValuesOnDisk(), Sizes{kMiB});
   Pass(Duration::Seconds(2 * 24 * 3600));
+  EXPECT_EQ(ValuesOnDisk(), Sizes{kMiB}) << "downtime does not count";
+  PutAsOlder("t", clock_.LifeSign(now()));
   EXPECT_EQ(ValuesOnDisk(), Sizes{}) << "the cluster may have removed it, and forgotten that";
   ASSERT_TRUE(Open()->Write(Value(1, 1, kMiB), now()).ok());
   Pass(Journal::kMemory * 2);

@@ -19,6 +19,7 @@ class PendingFileTest : public fixtures::JournalPlaceTest {
  protected:
   using Texts = std::vector<std::string>;
   static constexpr size_t kRoom = 1 << 20;
+  static constexpr PendingFile::Link kLink = {0, 1};  // during the first batch
 
   PendingFile file() const { return PendingFile(folder_); }
   std::string pending_path() const { return path() + PendingFile::kSuffix; }
@@ -28,10 +29,10 @@ class PendingFileTest : public fixtures::JournalPlaceTest {
     EXPECT_TRUE(loaded.ok()) << loaded.status();
     return loaded.value_or(Journal::Contents());
   }
-  void WriteToJournal(const JournalBatch& batch) const {
+  void WriteToJournal(const JournalBatch& batch, uint64_t stamp = kLink.delayed) const {
     Journal journal(folder_, {});
     ASSERT_TRUE(journal.Load(now()).ok());
-    ASSERT_TRUE(journal.Write(batch, now()).ok());
+    ASSERT_TRUE(journal.Write(batch, now(), {stamp}).ok());
   }
   JournalBatch Value(uint64_t number) const {
     UserEvent event = Keyed(1, number, "key");
@@ -44,8 +45,8 @@ class PendingFileTest : public fixtures::JournalPlaceTest {
 
 TEST_F(PendingFileTest, TheNextStartMovesItsEventsIntoTheJournal) {
   WriteToJournal(Batch(1, Event(1, 1)));
-  ASSERT_TRUE(file().Replace(Batch(1, Event(1, 1)), now()).ok());
-  ASSERT_TRUE(file().Append(Value(2), now(), kRoom).ok());
+  ASSERT_TRUE(file().Replace(Batch(1, Event(1, 1)), kLink, now()).ok());
+  ASSERT_TRUE(file().Append(Value(2), kLink, now(), kRoom).ok());
   Reboot(Duration::Seconds(100));
   const Journal::Contents loaded = Load();
   EXPECT_EQ(Lines(loaded.state.entries), (Texts{"3-1 n1:1", "3-2 n1:2"}));
@@ -59,7 +60,7 @@ TEST_F(PendingFileTest, TheNextStartMovesItsEventsIntoTheJournal) {
 }
 
 TEST_F(PendingFileTest, ValuesFromBeforeTheFirstBatchAreNotTakenForOldOnes) {
-  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  ASSERT_TRUE(file().Replace(Value(1), kLink, now()).ok());
   Pass(Duration::Seconds(3));
   const Journal::Contents loaded = Load();
   EXPECT_EQ(loaded.state.retained.size(), 1u);
@@ -83,9 +84,42 @@ TEST_F(PendingFileTest, AFileOfFormat6IsRead) {
   EXPECT_EQ(loaded.state.senders.at(0).last, loaded.state.retained[0]->sequence);
 }
 
+TEST_F(PendingFileTest, ItIsAppliedOnlyAfterTheBatchThatItFollows) {
+  // The journal is deleted, lacks that batch, ends with it, or also has the delayed one.
+  for (uint64_t batches = 0; batches <= 3; ++batches) {
+    std::filesystem::remove(path());
+    for (uint64_t i = 1; i <= batches; ++i) WriteToJournal(Value(i), i);
+    ASSERT_TRUE(file().Replace(Value(3), {2, 3}, now()).ok());
+    ASSERT_TRUE(file().Append(Value(4), {2, 3}, now(), kRoom).ok());
+    const JournalBatch state = Load().state;
+    const uint64_t expected = batches < 2 ? batches : 4;
+    EXPECT_EQ(state.entries.size(), expected);
+    EXPECT_EQ(state.senders.empty() ? 0 : state.senders[0].last.number, expected);
+    EXPECT_EQ(state.retained.empty() ? 0 : state.retained[0]->version, expected);
+    EXPECT_FALSE(std::filesystem::exists(pending_path()));
+  }
+}
+
+TEST_F(PendingFileTest, AJournalWithoutStampsDiffersFromItsEarlierStates) {
+  WriteToJournal(Value(1), 0);
+  const uint64_t earlier = Load().label.stamp;
+  WriteToJournal(Value(2), 0);
+  const uint64_t current = Load().label.stamp;
+  for (const uint64_t previous : {uint64_t{0}, earlier, current}) {
+    ASSERT_TRUE(file().Replace(Value(3), {previous, 7}, now()).ok());
+    EXPECT_EQ(Load().state.entries.size(), previous == current ? 3u : 2u);
+  }
+}
+
+TEST_F(PendingFileTest, AFileWithoutALinkContinuesAJournalFromBeforeARollback) {
+  WriteToJournal(Value(1));
+  ASSERT_TRUE(file().Replace(Value(2), {}, now()).ok());
+  EXPECT_EQ(Load().state.entries.size(), 2u);
+}
+
 TEST_F(PendingFileTest, AStaleFileChangesNothing) {
   WriteToJournal(Value(2));
-  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  ASSERT_TRUE(file().Replace(Value(1), kLink, now()).ok());
   const Journal::Contents loaded = Load();
   EXPECT_EQ(Lines(loaded.state.entries), Texts{"3-2 n1:2"});
   EXPECT_EQ(loaded.state.senders.at(0).last, (Sequence{5, 2}));
@@ -93,27 +127,27 @@ TEST_F(PendingFileTest, AStaleFileChangesNothing) {
 }
 
 TEST_F(PendingFileTest, EachTruncationKeepsTheCompleteBatches) {
-  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  ASSERT_TRUE(file().Replace(Value(1), kLink, now()).ok());
   const uintmax_t first = std::filesystem::file_size(pending_path());
-  ASSERT_TRUE(file().Append(Value(2), now(), kRoom).ok());
+  ASSERT_TRUE(file().Append(Value(2), kLink, now(), kRoom).ok());
   for (uintmax_t size = std::filesystem::file_size(pending_path()); size-- > 0;) {
     std::filesystem::resize_file(pending_path(), size);
-    EXPECT_EQ(file().Read({}, now())->entries.size(), size >= first ? 1u : 0u) << size;
+    EXPECT_EQ(file().Read(0, {}, now())->entries.size(), size >= first ? 1u : 0u) << size;
   }
 }
 
 TEST_F(PendingFileTest, AFullFileTakesNoMoreUntilItIsReplaced) {
-  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  ASSERT_TRUE(file().Replace(Value(1), kLink, now()).ok());
   const uintmax_t size = std::filesystem::file_size(pending_path());
-  EXPECT_FALSE(file().Append(Value(2), now(), size).ok());
-  EXPECT_TRUE(file().Append(Value(2), now(), size + 1).ok());
-  ASSERT_TRUE(file().Replace(Value(3), now()).ok());
-  EXPECT_EQ(Lines(file().Read({}, now())->entries), Texts{"3-3 n1:3"});
+  EXPECT_FALSE(file().Append(Value(2), kLink, now(), size).ok());
+  EXPECT_TRUE(file().Append(Value(2), kLink, now(), size + 1).ok());
+  ASSERT_TRUE(file().Replace(Value(3), kLink, now()).ok());
+  EXPECT_EQ(Lines(file().Read(0, {}, now())->entries), Texts{"3-3 n1:3"});
 }
 
 TEST_F(PendingFileTest, ItStaysWithTheJournalOfItsCluster) {
   WriteToJournal(Batch(1, Event(1, 1)));
-  ASSERT_TRUE(file().Replace(Value(2), now()).ok());
+  ASSERT_TRUE(file().Replace(Value(2), kLink, now()).ok());
   const JournalShelf shelf(folder_);
   ASSERT_TRUE(shelf.SetAside("old").ok());
   EXPECT_EQ(Lines(Load().state.entries), Texts());
