@@ -33,6 +33,7 @@ def prepare(program):
     """Only in a mount namespace of its own."""
     switches.prepare(TOP)
     shutil.copy(program, PROGRAM)
+    sh("mount -t tmpfs faketime /dev/shm")  # a killed libfaketime leaves files there
 
 
 def until(look, wanted=True, seconds=DEADLINE):
@@ -253,6 +254,7 @@ class ReleasedTest(RackTest):
         super().setUp()
         self.first_release = os.environ["FIRST_RELEASE"]
         self.last_release = os.environ["LAST_RELEASE"]
+        self.level_5_release = os.environ["LEVEL_5_RELEASE"]  # 0.12.0
 
 
 def enter(variables):
@@ -268,10 +270,12 @@ def enter(variables):
 def run_tests(folder, variables=dict):
     """`variables` is the argument of enter()."""
     words, is_released = [word for word in sys.argv[1:] if word != RELEASED], RELEASED in sys.argv
+    formats = {"FIRST_RELEASE": min(releases.COMMITS), "LEVEL_5_RELEASE": 7,
+               "LAST_RELEASE": max(releases.COMMITS)}
     enter(lambda: {
         **variables(),
-        **{name: releases.program(releases.COMMITS[choose(releases.COMMITS)])
-           for name, choose in (("FIRST_RELEASE", min), ("LAST_RELEASE", max)) if is_released}})
+        **{name: releases.program(releases.COMMITS[number])
+           for name, number in formats.items() if is_released}})
     tests = [test for test in suites.discover(folder, words)
              if isinstance(test, ReleasedTest) == is_released]
     return suites.run(suites.SideBySide(tests, AT_ONCE))
