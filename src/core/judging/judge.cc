@@ -203,7 +203,10 @@ void Judge::Announce(const HostId& subject) {
 
 void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
   const Duration tolerance = ToleranceOf(id);
-  const TimePoint began = turn_.now - std::min(Duration::Millis(claim.elapsed_ms), tolerance);
+  // The accuser may have lost contact while the member still responded to us.
+  const TimePoint began =
+      std::max(turn_.now - std::min(Duration::Millis(claim.elapsed_ms), tolerance),
+               network_.LastAnswerOf(id));
   if (Suspicion* open = suspicions_.Find(id)) {
     open->tolerance = tolerance;
     // Our failed probe was before the accuser's first one, so it belongs to an earlier silence.

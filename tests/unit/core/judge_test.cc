@@ -367,6 +367,18 @@ TEST_F(JudgeOfStrangersTest, AWitnessCountsNoSilenceFromBeforeTheAnnouncedOne) {
   ExpectVerdictAfter(tolerance_ - Duration::Millis(100));
 }
 
+TEST_F(JudgeTest, AnAnnouncedOutageDoesNotBeginBeforeTheLastResponseToThisNode) {
+  h_.Meet(9);
+  h_.silent.clear();
+  const TimePoint asked_at = h_.turn.now;
+  h_.prober.Probe(*h_.view.Find(IdOf(kSubject)), {.kind = ProbeKind::kExtra});
+  h_.Run(Duration::Millis(100));
+  wire::Update claim = Short(kSubject, kFirst, State::kSuspect);
+  claim.elapsed_ms = 2000;
+  h_.Merge(claim);
+  EXPECT_GE(*h_.view.SilentSince(IdOf(kSubject)), asked_at);
+}
+
 TEST_F(JudgeOfStrangersTest, AWitnessLetsGoOfASuspicionThatNobodyAnnounces) {
   h_.vote_of = [](uint64_t) {
     ADD_FAILURE() << "it asks for votes";
