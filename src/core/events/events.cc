@@ -234,6 +234,7 @@ void Events::OnBundleHave(const Source& source, const Have& have) {
 
 void Events::OnPull(const Source& source, const Pull& pull) {
   if (!only_values_) branches_.OnPull(pull);
+  if (pull.subject == turn_.identity.id) handoff_.OnPull(source.from);
   supplier_.OnPull(source, pull);
 }
 

@@ -15,10 +15,7 @@ void Handoff::OnReceived(const UserEvent& event_or_bundle) {
   }
 }
 
-void Handoff::OnPosition(const Sequence& latest) {
-  delivered_ = std::max(delivered_, latest);
-  unanswered_ = 0;
-}
+void Handoff::OnPosition(const Sequence& latest) { delivered_ = std::max(delivered_, latest); }
 
 void Handoff::OnDigest(uint32_t digest) {
   if (has_undelivered() && digest == marks_.digest()) {
@@ -32,13 +29,17 @@ void Handoff::OnMarks(const std::vector<Mark>& marks) {
   }
 }
 
+void Handoff::OnPull(const Address& from) {
+  if (polls_ > kUdpPolls) turn_.out.Insist(from);
+}
+
 void Handoff::Run() {
   if (turn_.now < next()) return;
   poll_at_ = turn_.now + kPollEvery;
   const Mark* const sent = marks_.Find(turn_.identity.id);
   const MemberView* const peer = roster_.After(++polls_);
   if (sent == nullptr || peer == nullptr) return;
-  if (++unanswered_ > kUdpPolls) turn_.out.Insist(peer->attributes().address);
+  if (polls_ > kUdpPolls) turn_.out.Insist(peer->attributes().address);
   mailer_.Send(peer->attributes().address, MarkList{MarkList::kPoll, {*sent}});
 }
 

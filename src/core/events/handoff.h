@@ -33,13 +33,15 @@ class Handoff {
   // Starts to poll the peers in turn. A peer fetches what it lacks, and reports its position.
   void Drain() { poll_at_ = turn_.now; }
   bool is_draining() const { return !poll_at_.is_never(); }
+  // Call it before responding to a pull of this member's events.
+  void OnPull(const Address& from);
 
   TimePoint next() const { return has_undelivered() ? poll_at_ : TimePoint::Never(); }
   void Run();
 
  private:
   static constexpr Duration kPollEvery = Duration::Millis(50);
-  // After this many unanswered polls, they also take TCP, in case UDP is blocked.
+  // After this many polls, the packets also take TCP, in case UDP is blocked.
   static constexpr size_t kUdpPolls = 6;
 
   Turn& turn_;
@@ -49,7 +51,6 @@ class Handoff {
   Sequence accepted_;
   Sequence delivered_;
   TimePoint poll_at_ = TimePoint::Never();
-  size_t unanswered_ = 0;
   size_t polls_ = 0;
 };
 
