@@ -63,6 +63,7 @@ Node::~Node() = default;
 void Node::AdoptTable(TimePoint now, const MemberTable& table, Effects& effects) {
   const Impl::Call call(*impl_, now, effects);
   impl_->view_.Adopt(table);
+  impl_->turn_.adopted_at = now;
   impl_->rounds_.Rebuild();
   impl_->joining_.SetJoined();
   impl_->network_.OnTable();

@@ -42,6 +42,8 @@ struct Turn {
   Identity identity;  // changed by Self alone
   Stats stats;
   Proofs proofs;  // changed by Comparer alone
+  // When Node::AdoptTable() placed this node into a simulated cluster that is already established.
+  TimePoint adopted_at = TimePoint::Never();
   Rng rng;
   Outbox out;
   TokenBucket bulk;  // bytes for joins, pulls and whole tables

@@ -65,7 +65,8 @@ void CatchUp::OnMatch(const HostId& peer) {
   const Process process = {peer, member->attributes().boot};
   const bool is_audited = audit_ && audit_->peer == process;
   if (!is_audited && IsInDebt()) return;  // that peer lacks the same
-  const bool is_peer_complete = is_audited && audit_->is_peer_complete;
+  const bool is_peer_complete =
+      (is_audited && audit_->is_peer_complete) || sync_.met_at == turn_.adopted_at;
   if (is_audited || sync_.is_final) audit_.reset();  // `peer` may have pointed into it
   evidence_at_ = turn_.now;
   // That process no longer has these values itself, for example because it has archived them.

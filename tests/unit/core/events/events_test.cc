@@ -62,6 +62,11 @@ TEST_F(GuestTest, AnAckWithoutADigestDoesNotShowThatThePeerHasNothing) {
   guest_.OnDigest(peer, 0);
   EXPECT_FALSE(guest_.proof().is_whole);
   Receive(MarkList());
+  EXPECT_FALSE(guest_.proof().is_whole) << "nor does a list that was not requested";
+  h_.turn.proofs.due_since = h_.turn.now;
+  h_.Pass(CatchUp::kFirstPatience);
+  guest_.Run();
+  Receive(MarkList());
   EXPECT_TRUE(guest_.proof().is_whole) << "the answer to a question does";
   h_.Pass(Duration::Seconds(1));
   guest_.OnDigest(peer, 0);
