@@ -8,6 +8,7 @@ import shutil
 
 from programs_test import write
 from rack import RackTest
+from rack import ReleasedTest
 from rack import meet
 from rack import read
 from rack import save
@@ -28,16 +29,34 @@ def rename(host, cluster):
     host.succeeds("restart")
 
 
-class ClustersTest(RackTest):
-    def start(self, cluster):
+def start_after(host, days):
+    host.stop()
+    host.environment |= {
+        "LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
+        "FAKETIME": f"+{days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
+    host.start()
+
+
+def follow(host):
+    file = f"{host.data}.events"
+    host.spawn("sh", "-c", f'exec "$@" >>{file}', "-",
+               *host.command("events --type user --cursor app -o jsonl"))
+    host.says("cursors list", 0, "1 cursor")
+    return lambda: {event["key"]: event.get("payload", "") for event in
+                    map(json.loads, read(file).split("\n")[:-1])}
+
+
+class Clusters(RackTest):
+    def start(self, cluster, program=None):
         host = self.rack.add()
+        host.program = program or host.program
         host.flags = [f"--config={name(host, cluster)}"]
         host.start()
         return host
 
-    def form(self, cluster, count):
+    def form(self, cluster, count, program=None):
         """Its keys `db` and `CLUSTER` have its name as their value."""
-        hosts = [self.start(cluster) for _ in range(count)]
+        hosts = [self.start(cluster, program) for _ in range(count)]
         for host in hosts[1:]:
             host.succeeds(f"join {hosts[0].ip}")
         meet(hosts)
@@ -46,6 +65,11 @@ class ClustersTest(RackTest):
             hosts[0].succeeds(f"send config {cluster} --key {key} --retain --wait all")
         return hosts
 
+    def join(self, host, other):
+        host.succeeds(f"join {other.ip}")
+
+
+class ClustersTest(Clusters):
     def test_a_renamed_cluster_keeps_its_values_and_takes_new_hosts(self):
         hosts = self.form("old", 3)
         rename(hosts[0], "new")
@@ -166,43 +190,13 @@ class ClustersTest(RackTest):
         host.succeeds(remedy)
         until(lambda: values(prod).get("staging"), "staging")
 
-    def test_no_value_is_lost_silently_after_a_long_downtime(self):
-        """It takes a minute, because the agents wait that long for the values of other members."""
-        def start_after(host, days):
-            host.stop()
-            host.environment |= {
-                "LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
-                "FAKETIME": f"+{days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
-            host.start()
-
-        def follow(host):
-            file = f"{host.data}.events"
-            host.spawn("sh", "-c", f'exec "$@" >>{file}', "-",
-                       *host.command("events --type user --cursor app -o jsonl"))
-            host.says("cursors list", 0, "1 cursor")
-            return lambda: {event["key"]: event.get("payload", "") for event in
-                            map(json.loads, read(file).split("\n")[:-1])}
-
-        (idle,), (busy,) = self.form("idle", 1), self.form("busy", 1)
-        for host in idle, busy:
-            start_after(host, 8)
-            host.says("history", 0, "stopped for more than 7 days")
-        seen = follow(busy)
-        busy.succeeds("send config new --key early --retain")
-        until(lambda: values(idle), {"db": "idle", "idle": "idle"})
-        idle.says("status --check", 0)
-        busy.says("status --check", 3, "were archived", "muster restart --restore='busy'")
-        assert values(busy) == {"early": "new"}
-        until(seen, {"db": "", "busy": "", "early": "new"})
-        for days in 14, 20:  # the archive is now older than 7 days, too
-            start_after(busy, days)
-        busy.succeeds("restart --restore=busy")
-        assert values(busy) == {"db": "busy", "busy": "busy", "early": "new"}
-        until(follow(busy), values(busy))
-        busy.says("status --check", 0)
-
-    def join(self, host, other):
-        host.succeeds(f"join {other.ip}")
+    def test_a_long_downtime_changes_no_value(self):
+        [host] = self.form("busy", 1)
+        start_after(host, 8)
+        host.succeeds("send config new --key early --retain")
+        stays(lambda: values(host), {"db": "busy", "busy": "busy", "early": "new"})
+        host.says("status --check", 0)
+        assert not glob.glob(f"{host.data}/events-of-*")
 
     def skip_the_wait(self, host):
         """This saves waiting for a day. The other hosts learn of the end from this one."""
@@ -373,3 +367,23 @@ class ClustersTest(RackTest):
         host, _ = self.form("shop", 2)
         rename(host, "default")
         host.says("status --check", 0, "has not reached any member since it left cluster 'shop'")
+
+
+class OlderArchiveTest(Clusters, ReleasedTest):
+    def test_an_archive_from_a_long_downtime_can_be_restored(self):
+        """It takes a minute, because 0.12.0 waits that long before it archives the values."""
+        [host] = self.form("busy", 1, self.level_5_release)
+        start_after(host, 8)
+        seen = follow(host)
+        host.succeeds("send config new --key early --retain")
+        until(seen, {"db": "", "busy": "", "early": "new"}, 180)
+        host.says("status --check", 3, "were archived")
+        host.program = self.rack.program
+        for days in 14, 20:  # the archive is now older than 7 days, too
+            start_after(host, days)
+        host.says("status --check", 3, "were archived", "muster restart --restore='busy'")
+        assert values(host) == {"early": "new"}
+        host.succeeds("restart --restore=busy")
+        assert values(host) == {"db": "busy", "busy": "busy", "early": "new"}
+        until(follow(host), values(host))
+        host.says("status --check", 0)

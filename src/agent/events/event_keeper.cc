@@ -210,14 +210,6 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
   Plan();
 }
 
-void EventKeeper::ArchiveCopy(const std::string& cluster, member::FolderWriter::Done done) {
-  const auto copy = [this, cluster, shelf = store::JournalShelf(folder_.path())] {
-    journal_.Close();  // the next call opens it again
-    return shelf.AddCopy(cluster);
-  };
-  folder_.Run(copy, std::move(done), runtime::Worker::kUrgent);
-}
-
 void EventKeeper::Close() {
   is_closing_ = true;
   timer_.Close();

@@ -101,8 +101,6 @@ class EventKeeper : public api::UserEvents {
   // way.
   void SetAside(const std::string& cluster, std::function<void()> forget,
                 member::FolderWriter::Done done);
-  // Puts a copy of the file on the shelf, before any later report is written.
-  void ArchiveCopy(const std::string& cluster, member::FolderWriter::Done done);
 
   // Shows what waits. The next Flush() of the folder writes it, and closes the file. The keeper
   // must live until the loop has ended.

@@ -1,10 +1,6 @@
 #include "src/store/journal/journal_shelf.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
-
-#include <cerrno>
-#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -23,15 +19,6 @@ absl::Status MoveDatabase(const std::string& from, const std::string& to) {
     if (IsThere(from + suffix)) MUSTER_RETURN_IF_ERROR(RenameDurably(from + suffix, to + suffix));
   }
   return absl::OkStatus();
-}
-
-// The limits of the journal keep the file small enough for memory.
-absl::Status CopyDurably(const std::string& from, const std::string& to) {
-  struct stat info {};
-  if (stat(from.c_str(), &info) != 0) return FileError("read", from, errno);
-  MUSTER_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
-                          ReadSmallFile(from, static_cast<size_t>(info.st_size)));
-  return bytes ? ReplaceDurably(to, *bytes) : FileError("read", from, ENOENT);
 }
 
 }  // namespace
@@ -62,17 +49,6 @@ absl::StatusOr<std::string> JournalShelf::Shelve(const std::string& cluster) con
   MUSTER_ASSIGN_OR_RETURN(std::string earlier, MakeRoom(cluster));
   MUSTER_RETURN_IF_ERROR(MoveDatabase(in_use, PathOf(cluster)));
   return earlier;
-}
-
-absl::Status JournalShelf::AddCopy(const std::string& cluster) const {
-  MUSTER_RETURN_IF_ERROR(MakeRoom(cluster).status());
-  // The main file comes last, so that Has() is true only for a complete copy.
-  for (const char* const suffix : {"-wal", ""}) {
-    const std::string from = folder_ + "/events.db" + suffix;
-    if (*suffix != 0 && !IsThere(from)) continue;
-    MUSTER_RETURN_IF_ERROR(CopyDurably(from, PathOf(cluster) + suffix));
-  }
-  return absl::OkStatus();
 }
 
 absl::Status JournalShelf::Exchange(const std::string& cluster, const std::string& wanted) const {

@@ -20,8 +20,6 @@ class JournalShelf {
   absl::Status SetAside(const std::string& cluster) const { return Shelve(cluster).status(); }
   // The same. Then that of `wanted`, which must be there, becomes events.db.
   absl::Status Exchange(const std::string& cluster, const std::string& wanted) const;
-  // Like SetAside(), but events.db stays in use.
-  absl::Status AddCopy(const std::string& cluster) const;
   // Gives an earlier journal of this cluster a number, and returns where it is now.
   absl::StatusOr<std::string> MakeRoom(const std::string& cluster) const;
 
