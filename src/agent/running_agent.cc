@@ -490,14 +490,14 @@ void RunningAgent::Restart(const std::string& restore, const api::ProgramTried& 
   const auto answer = [this, tried](const absl::StatusOr<std::string>& version) {
     if (lifecycle_.state() == Lifecycle::State::kRunning && !is_member_leaving()) {
       handlers_->ForgetRequests();
-      if (!version.ok()) binding_->OrderRestore("", [](const absl::Status&) {});
+      if (!version.ok()) binding_->state().OrderRestore("", [](const absl::Status&) {});
     }
     // A package upgrade restarts the agent, too, but nobody has looked at its status then.
-    if (version.ok() && *version == kVersion) binding_->Acknowledge();
+    if (version.ok() && *version == kVersion) binding_->state().Acknowledge();
     tried(version);
   };
   if (restore.empty()) return lifecycle_.Restart(answer);
-  binding_->OrderRestore(restore, [this, answer](const absl::Status& ordered) {
+  binding_->state().OrderRestore(restore, [this, answer](const absl::Status& ordered) {
     ordered.ok() ? lifecycle_.Restart(answer) : answer(ordered);
   });
 }

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "src/agent/events/cluster_files.h"
+#include "src/agent/events/former_peers.h"
+#include "src/base/ids.h"
+#include "src/base/user_event.h"
+#include "src/core/guest_ports.h"
+#include "src/member/member.h"
+#include "src/runtime/loop/clock.h"
+#include "src/store/journal/journal_shelf.h"
+
+namespace muster::agent {
+
+std::string RestoreCommand(const std::string& cluster);
+// For the lists of ids in PendingChange.
+void InsertSorted(const HostId& id, std::vector<std::string>* ids);
+
+// Records which cluster the journal belongs to, and settles a change of the name at the start if no
+// other member is needed for that. ClusterBinding decides the other changes.
+class ClusterState {
+ public:
+  // Carries out the orders of the last run. Call it before the journal is read. Blocks.
+  ClusterState(member::Member* member, const FormerPeers& former_peers);
+
+  // What the start has done to the journal, for users. It can be empty.
+  const std::string& news() const { return news_; }
+  bool is_restored_by_order() const { return is_restore_ordered_ && note_.restore.empty(); }
+  const store::JournalShelf& shelf() const { return shelf_; }
+
+  // Settles the change if the journal has nothing to protect. Returns whether the journal may have
+  // values from before the change. Blocks.
+  bool Classify(const core::events::Start& start, bool lacks_past);
+  void WithholdLocalEvents(core::events::Start* start) const;
+  // Whether this host has sent it under the present name. Only the sender can know that.
+  bool IsOfPresentName(const UserEvent& event) const;
+
+  // These four change only the memory.
+  PendingChange& note() { return note_; }
+  LastChange& last() { return last_; }
+  void NoteOutcome(bool is_archived);
+  void Settle();  // the journal now belongs to the present name
+
+  void SaveNote() const { note_file_.Save(NoteText()); }
+  void SaveLast() const { last_file_.Save(LastText()); }
+
+  // The next start takes the journal of this cluster from the shelf. Empty: it does not.
+  void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
+  // The operator accepts that the data stay in the archive.
+  void Acknowledge();
+
+ private:
+  void ReadFiles();
+  void NoteChange(const FormerPeers& former_peers);
+  void Restore();
+  void NoteLastOld(const core::events::Start& start);
+  // The content of cluster.json. Unset: the file is not needed.
+  std::optional<std::string> NoteText() const;
+  std::string LastText() const { return model::DumpJson(model::ToJson(last_)); }
+
+  member::Member& member_;
+  const std::string cluster_;
+  const TimePoint started_ = runtime::MonotonicNow();
+  const store::JournalShelf shelf_;
+  const ClusterFile note_file_;
+  const ClusterFile last_file_;
+  PendingChange note_;
+  LastChange last_;
+  bool is_restore_ordered_ = false;  // by the operator, for this start
+  std::string news_;
+};
+
+}  // namespace muster::agent
