@@ -145,7 +145,8 @@ absl::Status RunningAgent::Start() {
 
 absl::Status RunningAgent::OpenFolder() {
   MUSTER_RETURN_IF_ERROR(member_.Open());
-  binding_ = std::make_unique<ClusterBinding>(&member_, settings_.has_cluster_setting);
+  binding_ = std::make_unique<ClusterBinding>(&member_, settings_.has_cluster_setting,
+                                              settings_.event_limits);
   if (!settings_.group_id || !settings_.socket_path.starts_with(settings_.data_dir + "/")) {
     return absl::OkStatus();
   }
@@ -486,7 +487,7 @@ absl::StatusOr<api::ReloadResult> RunningAgent::TakeConfig(const Reread& files) 
 
 // ---- A restart ----
 
-void RunningAgent::Restart(const std::string& restore, const api::ProgramTried& tried) {
+void RunningAgent::Restart(const api::RestartOrder& order, const api::ProgramTried& tried) {
   const auto answer = [this, tried](const absl::StatusOr<std::string>& version) {
     if (lifecycle_.state() == Lifecycle::State::kRunning && !is_member_leaving()) {
       handlers_->ForgetRequests();
@@ -494,11 +495,16 @@ void RunningAgent::Restart(const std::string& restore, const api::ProgramTried& 
     }
     // A package upgrade restarts the agent, too, but nobody has looked at its status then.
     if (version.ok() && *version == kVersion) binding_->state().Acknowledge();
-    tried(version);
+    tried(version, next_cluster_ != settings_.cluster);
   };
-  if (restore.empty()) return lifecycle_.Restart(answer);
-  binding_->state().OrderRestore(restore, [this, answer](const absl::Status& ordered) {
-    ordered.ok() ? lifecycle_.Restart(answer) : answer(ordered);
+  const auto begin = [this, answer, order] {
+    // A second request is rejected, and must not change the first one.
+    if (lifecycle_.state() == Lifecycle::State::kRunning) cluster_data_ = order.cluster_data;
+    lifecycle_.Restart(answer);
+  };
+  if (order.restore.empty()) return begin();
+  binding_->state().OrderRestore(order.restore, [begin, answer](const absl::Status& ordered) {
+    ordered.ok() ? begin() : answer(ordered);
   });
 }
 
@@ -525,7 +531,10 @@ void RunningAgent::TryProgram(Lifecycle::Tried done) {
                 }
                 const std::optional<Settings>& wanted = next.settings;
                 next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
-                const absl::Status usable = wanted ? TryNewAddresses(*wanted) : absl::OkStatus();
+                absl::Status usable = wanted ? TryNewAddresses(*wanted) : absl::OkStatus();
+                if (cluster_data_ != api::ClusterData::kInfer) {
+                  usable.Update(CheckClusterData(*version, wanted.has_value()));
+                }
                 tried(usable.ok() ? version : usable);
               });
   });
@@ -545,6 +554,15 @@ absl::Status RunningAgent::TryNewAddresses(const Settings& wanted) {
                      .status());
   }
   return Error::Of(tried).WithKind(errors::Kind::kFailedPrecondition);
+}
+
+void RunningAgent::SaveIdentity(std::function<void(const absl::Status&)> saved) {
+  member_.Save([this, saved = std::move(saved)](const absl::Status& status) {
+    const bool has_choice = cluster_data_ != api::ClusterData::kInfer;
+    if (!status.ok() || !has_choice || next_cluster_ == settings_.cluster) return saved(status);
+    binding_->state().OrderChoice({next_cluster_, cluster_data_ == api::ClusterData::kArchive},
+                                  saved);
+  });
 }
 
 void RunningAgent::HandOverApi(Lifecycle::Then then) {

@@ -66,7 +66,7 @@ class RunningAgent : private Lifecycle::Steps {
   void OnEvent(const core::Event& event);
   void StopWithMessage(const core::Event& event, ExitCode exit_code);
   void HandleSignal(int signal, pid_t sender);
-  void Restart(const std::string& restore, const api::ProgramTried& tried);
+  void Restart(const api::RestartOrder& order, const api::ProgramTried& tried);
   void Reload(api::Reloaded done);
   struct Reread;
   void TakeFiles(const Reread& files, api::Reloaded done);
@@ -74,9 +74,7 @@ class RunningAgent : private Lifecycle::Steps {
 
   // ---- Lifecycle::Steps ----
   void TryProgram(Lifecycle::Tried done) override;
-  void SaveIdentity(std::function<void(const absl::Status&)> saved) override {
-    member_.Save(std::move(saved));
-  }
+  void SaveIdentity(std::function<void(const absl::Status&)> saved) override;
   void HandOverApi(Lifecycle::Then then) override;
   bool ChangesCluster() override;
   bool LeaveOldCluster() override { return backend_->Leave().ok(); }
@@ -114,8 +112,9 @@ class RunningAgent : private Lifecycle::Steps {
   Handover handover_;  // descriptors to take over
   Program program_;    // of a restart
   Trial trial_;
-  std::string next_cluster_;  // of a restart
-  runtime::Errands disk_;     // reads the files of the settings again
+  api::ClusterData cluster_data_ = api::ClusterData::kInfer;  // of a restart
+  std::string next_cluster_;                                  // of a restart
+  runtime::Errands disk_;  // reads the files of the settings again
   member::Member member_;
   HttpAccessKeeper http_access_;
   ReloadRecord reloads_;

@@ -97,9 +97,10 @@ void Try(std::string_view text) {
   auto exchange = std::make_shared<FakeExchange>("", "");
   exchange->sent = ReadRequest(text);
   const bool is_owner = exchange->sent.caller == Caller::kOwner;
-  harness.service.context().on_restart = [is_owner](const std::string&, const ProgramTried& tried) {
+  harness.service.context().on_restart = [is_owner](const RestartOrder&,
+                                                    const ProgramTried& tried) {
     MUSTER_CHECK(is_owner);
-    tried(std::string("9.9.9"));
+    tried(std::string("9.9.9"), false);
   };
   harness.service.context().on_reload = [is_owner](const Reloaded& done) {
     MUSTER_CHECK(is_owner);

@@ -10,9 +10,27 @@
 #include "absl/strings/str_replace.h"
 #include "src/base/error.h"
 #include "src/base/error_codes.h"
+#include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
 
 namespace muster::agent {
+namespace {
+
+// The new journal gets the cursors, so that their readers miss nothing of the new cluster.
+absl::Status ArchiveJournal(const std::string& folder, const std::string& cluster,
+                            const store::JournalLimits& limits) {
+  const store::JournalTime now = {runtime::UnixMicrosNow(), runtime::MonotonicNow()};
+  store::Journal journal(folder, limits);
+  store::JournalBatch kept;
+  if (auto loaded = journal.Load(now); loaded.ok()) kept.cursors = std::move(loaded->state.cursors);
+  MUSTER_RETURN_IF_ERROR(
+      journal.BeginAnew([&] { return store::JournalShelf(folder).SetAside(cluster); }, now));
+  journal.Write(kept, now).IgnoreError();  // the EventKeeper reports a failing disk
+  journal.Close();
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 std::string RestoreCommand(const std::string& cluster) {
   return "muster restart --restore='" + absl::StrReplaceAll(cluster, {{"'", "'\\''"}}) + "'";
@@ -26,16 +44,19 @@ void InsertSorted(const HostId& id, std::vector<std::string>* ids) {
 
 // ---- Before the journal is opened ----
 
-ClusterState::ClusterState(member::Member* member, const FormerPeers& former_peers)
+ClusterState::ClusterState(member::Member* member, const FormerPeers& former_peers,
+                           const store::JournalLimits& limits)
     : member_(*member),
       cluster_(member->identity().record.cluster),
       shelf_(member->folder().path()),
       note_file_(&member->folder(), "cluster.json"),
       last_file_(&member->folder(), "last-change.json") {
   ReadFiles();
+  if (!has_choice()) note_.choice = {};
   is_restore_ordered_ = !note_.restore.empty();
   NoteChange(former_peers);
   note_file_.SaveAtStart(NoteText());
+  if (has_choice()) ApplyChoice(limits);
   if (!note_.restore.empty()) Restore();
   if (!last_.unreviewed.empty() && !shelf_.Has(last_.unreviewed)) last_.unreviewed.clear();
 }
@@ -61,6 +82,10 @@ void ClusterState::ReadFiles() {
 void ClusterState::NoteChange(const FormerPeers& former_peers) {
   const std::string& former = member_.identity().former_cluster;
   if (note_.cluster.empty()) note_.cluster = former.empty() ? cluster_ : former;
+  // A choice also holds if the host returns to its old name while a change is pending.
+  if (has_choice() && note_.cluster == cluster_ && !former.empty()) {
+    note_ = {.cluster = former, .choice = note_.choice};
+  }
   if (note_.cluster == cluster_) return Settle();
   if (!former.empty() && note_.restore.empty() && shelf_.Has(cluster_)) note_.restore = cluster_;
   if (note_.is_shared && !former.empty() && former_peers.cluster() == former) {
@@ -114,6 +139,31 @@ void ClusterState::Restore() {
   Settle();
   last_ = {};
   last_file_.SaveAtStart(std::nullopt);
+  note_file_.SaveAtStart(NoteText());
+}
+
+void ClusterState::ApplyChoice(const store::JournalLimits& limits) {
+  const std::string data =
+      absl::StrCat("the events, retained values and cursors of cluster '", note_.cluster, "'");
+  note_.restore.clear();  // neither choice brings an archive of the new name back
+  if (note_.choice.archives) {
+    const absl::Status moved = ArchiveJournal(member_.folder().path(), note_.cluster, limits);
+    if (!moved.ok()) {
+      note_.is_shared = false;
+      news_ = absl::StrCat(data,
+                           " could not be archived; the agent does not share them, and will "
+                           "retry when it reaches a member: ",
+                           Error::Of(moved).Line());
+      return;
+    }
+    if (shelf_.Has(note_.cluster)) {
+      news_ =
+          absl::StrCat(data, " were archived in ", shelf_.PathOf(note_.cluster), ", as requested");
+    }
+  }
+  NoteOutcome(note_.choice.archives);
+  last_file_.SaveAtStart(LastText());
+  Settle();
   note_file_.SaveAtStart(NoteText());
 }
 
@@ -182,13 +232,20 @@ void ClusterState::NoteOutcome(bool is_archived) {
            .former = note_.former,
            .is_archived = is_archived,
            .unreviewed = last_.unreviewed,
-           .last_local = last_.last_local};
+           .last_local = last_.last_local,
+           .is_chosen = has_choice()};
 }
 
-void ClusterState::Settle() { note_ = {.cluster = cluster_, .restore = note_.restore}; }
+void ClusterState::Settle() {
+  note_ = {.cluster = cluster_,
+           .restore = note_.restore,
+           .choice = has_choice() ? DataChoice() : note_.choice};
+}
 
 std::optional<std::string> ClusterState::NoteText() const {
-  if (note_.cluster == cluster_ && note_.restore.empty()) return std::nullopt;
+  if (note_.cluster == cluster_ && note_.restore.empty() && note_.choice.cluster.empty()) {
+    return std::nullopt;
+  }
   return model::DumpJson(model::ToJson(note_));
 }
 
@@ -205,6 +262,15 @@ void ClusterState::OrderRestore(const std::string& cluster, member::FolderWriter
     if (!status.ok()) note_.restore.clear();
     done(status);
   });
+}
+
+void ClusterState::OrderChoice(DataChoice choice, member::FolderWriter::Done done) {
+  const DataChoice before = std::exchange(note_.choice, std::move(choice));
+  const auto end = [this, before, done = std::move(done)](const absl::Status& saved) {
+    if (!saved.ok()) note_.choice = before;
+    done(saved);
+  };
+  member_.folder().Run(note_file_.SaveJob(NoteText()), end);
 }
 
 void ClusterState::Acknowledge() {

@@ -11,6 +11,7 @@
 #include "src/core/guest_ports.h"
 #include "src/member/member.h"
 #include "src/runtime/loop/clock.h"
+#include "src/store/journal/journal.h"
 #include "src/store/journal/journal_shelf.h"
 
 namespace muster::agent {
@@ -24,11 +25,14 @@ void InsertSorted(const HostId& id, std::vector<std::string>* ids);
 class ClusterState {
  public:
   // Carries out the orders of the last run. Call it before the journal is read. Blocks.
-  ClusterState(member::Member* member, const FormerPeers& former_peers);
+  ClusterState(member::Member* member, const FormerPeers& former_peers,
+               const store::JournalLimits& limits);
 
   // What the start has done to the journal, for users. It can be empty.
   const std::string& news() const { return news_; }
   bool is_restored_by_order() const { return is_restore_ordered_ && note_.restore.empty(); }
+  // Whether the operator's choice for the present name has yet to be carried out.
+  bool has_choice() const { return note_.choice.cluster == cluster_; }
   const store::JournalShelf& shelf() const { return shelf_; }
 
   // Settles the change if the journal has nothing to protect. Returns whether the journal may have
@@ -49,6 +53,7 @@ class ClusterState {
 
   // The next start takes the journal of this cluster from the shelf. Empty: it does not.
   void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
+  void OrderChoice(DataChoice choice, member::FolderWriter::Done done);
   // The operator accepts that the data stay in the archive.
   void Acknowledge();
 
@@ -56,6 +61,7 @@ class ClusterState {
   void ReadFiles();
   void NoteChange(const FormerPeers& former_peers);
   void Restore();
+  void ApplyChoice(const store::JournalLimits& limits);
   void NoteLastOld(const core::events::Start& start);
   // The content of cluster.json. Unset: the file is not needed.
   std::optional<std::string> NoteText() const;

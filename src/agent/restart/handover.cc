@@ -237,4 +237,18 @@ void Trial::Finish(const runtime::Child::End& end) {
   if (const Done done = std::exchange(done_, nullptr)) done(result);
 }
 
+absl::Status CheckClusterData(const std::string& version, bool knows_next_name) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(version, '.');
+  if (int minor = 0; parts.first == "0" && absl::SimpleAtoi(parts.second, &minor) && minor < 13) {
+    return Error(errors::kMemberTooOld,
+                 "the installed binary (muster " + version + ") is too old for --cluster-data",
+                 "install Muster 0.13.0 or later, and repeat the command");
+  }
+  if (knows_next_name) return absl::OkStatus();
+  return Error(
+      errors::kMemberTooOld,
+      "cannot apply --cluster-data, because the running agent cannot read the new settings",
+      "run 'muster restart' with the old cluster name first, and then change the name");
+}
+
 }  // namespace muster::agent

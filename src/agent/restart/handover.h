@@ -90,4 +90,8 @@ class Trial {
   Done done_;
 };
 
+// Fails if a restart into the program of this version would ignore --cluster-data.
+// `knows_next_name`: the present program can read the settings of the next one.
+absl::Status CheckClusterData(const std::string& version, bool knows_next_name);
+
 }  // namespace muster::agent

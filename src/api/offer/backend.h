@@ -147,12 +147,20 @@ class Backend {
 };
 
 // The version of the program that now replaces the agent's, or why the agent's runs on.
-using ProgramTried = std::function<void(const absl::StatusOr<std::string>& version)>;
+using ProgramTried =
+    std::function<void(const absl::StatusOr<std::string>& version, bool changes_cluster)>;
+
+// What becomes of the stored events and values if a restart changes the cluster's name.
+enum class ClusterData : uint8_t { kInfer, kKeep, kArchive };
+
+struct RestartOrder {
+  std::string restore;  // the cluster whose journal the new program takes from the shelf, if any
+  ClusterData cluster_data = ClusterData::kInfer;
+};
 
 // Tries the installed program. `tried` runs once, on the loop. After a version, the agent stops to
-// accept clients before the loop goes on. `restore`: the cluster whose journal the new program
-// takes from the shelf; can be empty.
-using RestartProgram = std::function<void(const std::string& restore, ProgramTried tried)>;
+// accept clients before the loop goes on.
+using RestartProgram = std::function<void(const RestartOrder& order, ProgramTried tried)>;
 
 struct ReloadResult {
   std::vector<std::string> needs_restart;  // settings that have changed, but are not in use yet

@@ -90,6 +90,24 @@ void TellWhoAsksForEnd(const Context& context, const Request& request) {
   context.on_end_request(request.caller == Caller::kLoopback ? -1 : request.process);
 }
 
+absl::StatusOr<RestartOrder> ReadRestartOrder(Call& call) {
+  RestartOrder order;
+  if (const std::string* const restore = call.target().Find("restore")) order.restore = *restore;
+  const std::string* const choice = call.target().Find("cluster_data");
+  if (choice == nullptr) return order;
+  if (*choice != "keep" && *choice != "archive") {
+    return Error(errors::kBadParameter,
+                 "cluster_data '" + choice->substr(0, 100) + "' must be keep or archive",
+                 "use keep to rename the cluster, or archive to move this host to another one");
+  }
+  if (!order.restore.empty()) {
+    return Error(errors::kBadParameter, "cluster_data and restore cannot be combined",
+                 "change the cluster name first, and restore the archive with a second restart");
+  }
+  order.cluster_data = *choice == "keep" ? ClusterData::kKeep : ClusterData::kArchive;
+  return order;
+}
+
 }  // namespace
 
 Outcome DoJoin(Context& context, Call& call) {
@@ -182,22 +200,25 @@ Outcome DoReload(Context& context, Call& call) {
 }
 
 Outcome DoRestart(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(const RestartOrder order, ReadRestartOrder(call));
   TellWhoAsksForEnd(context, call.request());
-  const std::string* const restore = call.target().Find("restore");
-  context.on_restart(
-      restore == nullptr ? "" : *restore,
-      call.Later([&context](const absl::StatusOr<std::string>& version) {
-        if (!version.ok()) {
-          const Error error = Error::Of(version.status());
-          return MakeError(error.WithRemedy(
-              absl::StrCat("the old binary keeps running (muster ", context.backend.info().version,
-                           ")", error.remedy.empty() ? "" : "; ", error.remedy)));
-        }
-        Reply reply = MakeReply(RestartAnswer{*version, getpid()});
-        // The client's next request must come over a new connection, which the new program accepts.
-        reply.is_last = true;
-        return reply;
-      }));
+  context.on_restart(order, call.Later([&context, order](const absl::StatusOr<std::string>& version,
+                                                         bool changes_cluster) {
+    if (!version.ok()) {
+      const Error error = Error::Of(version.status());
+      return MakeError(error.WithRemedy(
+          absl::StrCat("the old binary keeps running (muster ", context.backend.info().version, ")",
+                       error.remedy.empty() ? "" : "; ", error.remedy)));
+    }
+    RestartAnswer answer{*version, getpid()};
+    if (order.cluster_data != ClusterData::kInfer && !changes_cluster) {
+      answer.note = "--cluster-data has no effect, because the cluster name has not changed";
+    }
+    Reply reply = MakeReply(std::move(answer));
+    // The client's next request must come over a new connection, which the new program accepts.
+    reply.is_last = true;
+    return reply;
+  }));
   return kLater;
 }
 

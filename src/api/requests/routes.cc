@@ -52,7 +52,7 @@ constexpr Route kRoutes[] = {
      "leaves the cluster gracefully and stops the agent"},
     {"POST", "/v1/reload", Right::kOperate, "", DoReload,
      "reloads keys, tokens, certificate, services, handlers, tags and log level"},
-    {"POST", "/v1/restart", Right::kOperate, "restore", DoRestart,
+    {"POST", "/v1/restart", Right::kOperate, "restore cluster_data", DoRestart,
      "restarts the agent with the installed binary"},
     {"POST", "/v1/reachability", Right::kOperate, "timeout", CheckReachability,
      "probes all live members, and lists those that do not respond directly"},

@@ -378,7 +378,8 @@ struct ReloadAnswer {
 struct RestartAnswer {
   std::string version;  // of the new program
   int64_t process = 0;
-  MUSTER_JSON_FIELDS(version, process)
+  IfSet<std::string> note = {};
+  MUSTER_JSON_FIELDS(version, process, note)
 };
 
 // ---- User events ----

@@ -14,6 +14,11 @@ namespace {
 constexpr Duration kBackWithin = Duration::Seconds(10);
 constexpr Duration kLookForReturnEvery = Duration::Millis(50);
 
+struct RestartOptions {
+  std::string restore;
+  std::string cluster_data;
+};
+
 // The status of the new program. The first request waits at the socket until that answers it.
 Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::StatusAnswer& before) {
   auto after = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
@@ -78,11 +83,13 @@ void TellOfNewCluster(Output& output, const api::StatusAnswer& before,
 
 Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::StatusAnswer& before,
                                                   bool awaits_cluster,
-                                                  const std::string& restore = "") {
+                                                  const RestartOptions& options = {}) {
   // An agent with a new cluster has forgotten its peers, so ask now.
   const std::string peer = AddressOfPeer(context, before);
-  auto answer = Ask<api::RestartAnswer>(context, "POST",
-                                        WithQuery("/v1/restart", {{"restore", restore}}, {}));
+  auto answer = Ask<api::RestartAnswer>(
+      context, "POST",
+      WithQuery("/v1/restart",
+                {{"restore", options.restore}, {"cluster_data", options.cluster_data}}, {}));
   if (!answer.ok()) return ExplainFailedStart(answer.failure());
   const TimePoint deadline = context.clock.Now() + kBackWithin;
   for (;; context.clock.Pause(kLookForReturnEvery)) {
@@ -125,19 +132,16 @@ Outcome RunReload(Context& context) {
   return ExitCode::kOk;
 }
 
-struct RestartOptions {
-  std::string restore;
-};
-
 Outcome RunRestart(Context& context, const RestartOptions& options) {
   const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
   if (!before.ok()) return before.failure();
-  const auto answer = ReplaceProgram(context, *before, before->members_up() > 1, options.restore);
+  const auto answer = ReplaceProgram(context, *before, before->members_up() > 1, options);
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     context.output.DataLine("restarted: muster " + TerminalSafe(answer->version) + ", process " +
                             std::to_string(answer->process));
   });
+  if (answer->note) context.output.Talk("note: " + TerminalSafe(*answer->note));
   return ExitCode::kOk;
 }
 
@@ -160,6 +164,8 @@ const CommandText kRestartText = {
     "restart", "", "restart the agent in place, using the installed binary",
     R"(  muster restart
   muster restart && muster wait --for agree    on one host at a time, after an upgrade
+  muster restart --cluster-data keep           after you have renamed the cluster
+  muster restart --cluster-data archive        to move this host to another cluster
 )",
     R"(The agent keeps its process id, its identity and its open ports, so other members do not see
 it leave unless you have renamed its cluster. It keeps the same flags and reloads the config file.
@@ -184,9 +190,18 @@ CommandDef ReloadCommand() { return {kReloadText, RunReload}; }
 
 CommandDef RestartCommand() {
   const auto values = std::make_shared<RestartOptions>();
+  const Setter set_cluster_data = [values](const std::string& text) {
+    values->cluster_data = text;
+    if (text == "keep" || text == "archive") return std::string();
+    return "'" + text + "' must be 'keep' (to rename the cluster) or 'archive' (to move this host)";
+  };
   return {kRestartText,
           values,
-          {{"--restore", "CLUSTER",
+          {{"--cluster-data", "CHOICE",
+            "if the 'cluster' setting has changed, 'keep' the stored events and retained values (a "
+            "rename) or 'archive' them (a move); by default, the agent infers which you intend",
+            set_cluster_data},
+           {"--restore", "CLUSTER",
             "restore the events, retained values and cursors that were archived when this host "
             "left that cluster; the current members receive them",
             &values->restore}},

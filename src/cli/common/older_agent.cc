@@ -17,11 +17,16 @@ struct Novelty {
   std::string part;       // of the path or the body
   std::string command;
   std::string version;
+  std::string remedy = "install the new version on its host, and run 'sudo muster restart' there";
 };
 
 // The newest come first.
 std::vector<Novelty> Novelties() {
   std::vector<Novelty> all = {
+      // The usual remedy would apply the new name without the choice.
+      {"/v1/restart", "cluster_data=", "restart --cluster-data", "0.13.0",
+       "put the old cluster name back, install the new version, and run 'sudo muster restart'; "
+       "then change the name again, and repeat this command"},
       {"/v1/maintenance", "", "maintenance --all", "0.12.0"},
       {"/v1/services/", "/maintenance", "maintenance", "0.11.0"},
       {"/v1/sd/", "status=", "feed --status", "0.11.0"},
@@ -63,7 +68,7 @@ Failure ExplainOlderAgent(Failure failure, const std::string& url, const SentReq
             absl::StrCat("the agent at ", url, " is too old for 'muster ", each.command, "'"),
             absl::StrCat("this command requires Muster ", each.version,
                          " or later; 'muster status' shows the agent's version"),
-            "install the new version on its host, and run 'sudo muster restart' there"};
+            each.remedy};
   }
   return failure;
 }

@@ -246,7 +246,7 @@ TEST_F(Commands, SetAway) {
 class Restart : public testing::Test, protected ServiceHarness {
  protected:
   Restart() {
-    service.context().on_restart = [this](const std::string&, ProgramTried tried) {
+    service.context().on_restart = [this](const RestartOrder&, ProgramTried tried) {
       tried_ = std::move(tried);
     };
   }
@@ -257,7 +257,7 @@ class Restart : public testing::Test, protected ServiceHarness {
 TEST_F(Restart, IsAnsweredAfterTheTrialAndClosesTheConnection) {
   const auto call = Call("POST", "/v1/restart");
   EXPECT_FALSE(call->answered());
-  tried_(std::string("0.2.0"));
+  tried_(std::string("0.2.0"), false);
   ASSERT_EQ(call->status(), 200);
   EXPECT_EQ(call->body()["version"], "0.2.0");
   EXPECT_EQ(call->body()["process"], getpid());
@@ -266,7 +266,7 @@ TEST_F(Restart, IsAnsweredAfterTheTrialAndClosesTheConnection) {
 
 TEST_F(Restart, AProgramThatDoesNotStartIsAConflict) {
   const auto call = Call("POST", "/v1/restart");
-  tried_(Error(errors::kConflict, "exit code 1: no such library", "install it"));
+  tried_(Error(errors::kConflict, "exit code 1: no such library", "install it"), false);
   EXPECT_EQ(call->status(), 409);
   EXPECT_EQ(call->message(), "exit code 1: no such library");
   const auto hint = call->body()["error"]["hint"].get<std::string>();

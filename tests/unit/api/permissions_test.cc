@@ -106,7 +106,7 @@ TEST(Permissions, EachRouteAnswersExactlyTheCallersWithItsRight) {
       ServiceHarness harness;
       harness.service.context().access = AccessWith(FreeReads::kHost);
       harness.service.context().on_reload = [](const Reloaded&) {};
-      harness.service.context().on_restart = [](const std::string&, const ProgramTried&) {};
+      harness.service.context().on_restart = [](const RestartOrder&, const ProgramTried&) {};
       harness.backend.AddMember("n2");
       const auto exchange = std::make_shared<FakeExchange>("", "");
       exchange->sent = request;
