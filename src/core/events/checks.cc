@@ -137,7 +137,14 @@ void Checks::Audit(const std::vector<Mark>& marks, bool is_last) {
   catch_up_.EndList(is_last);
 }
 
+// In a mass start, one request thus gives both members a match.
+void Checks::OnSums(const HostId& peer, std::span<const uint32_t> sums) {
+  if (!catch_up_.is_whole() && std::ranges::equal(sums, marks_.Sums().sums))
+    catch_up_.OnMatch(peer);
+}
+
 void Checks::OnAsk(const Source& source, const Ask& ask) {
+  OnSums(source.sender, ask.sums);
   const auto is_hidden = [&](const Mark& mark) { return IsHidden(mark, source.sender); };
   // Level 1 drops a message with an unknown field.
   const bool is_complete =
@@ -146,6 +153,7 @@ void Checks::OnAsk(const Source& source, const Ask& ask) {
 }
 
 void Checks::OnTreeAsk(const Source& source, const TreeAsk& ask) {
+  if (ask.prefix.depth == 0) OnSums(source.sender, ask.sums);
   TreeAnswer answer = marks_.Compare(ask);
   answer.is_complete = catch_up_.is_complete();
   mailer_.Send(source.from, answer);

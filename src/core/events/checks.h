@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "src/base/ids.h"
@@ -88,6 +89,7 @@ class Checks {
   bool is_busy() const { return walk_.is_active() || transfer_.is_active(); }
   TimePoint ask_at() const { return is_busy() ? TimePoint::Never() : catch_up_.ask_at(); }
   void SendAsk(const HostId& peer, const Address& to);
+  void OnSums(const HostId& peer, std::span<const uint32_t> sums);
   void Audit(const std::vector<Mark>& marks, bool is_last);
   // A member does not hear of a value that it cannot read. It would pull it again and again.
   bool IsHidden(const Mark& mark, const HostId& reader) const;
