@@ -34,8 +34,9 @@ absl::Status Member::Open() {
   if (!settings_.keeps_last_tags) tags = settings_.tags;
   // The other members keep probing during a restart in place.
   if (is_restart()) folder_.LimitWaits(FolderWriter::kSaveMs);
-  MUSTER_ASSIGN_OR_RETURN(OwnIdentity opened, OpenIdentity(settings_.data_dir, settings_.cluster,
-                                                           tags, inherited_.lock, &folder_));
+  MUSTER_ASSIGN_OR_RETURN(OwnIdentity opened,
+                          OpenIdentity(settings_.data_dir, settings_.cluster, tags, inherited_.lock,
+                                       &folder_, settings_.serves_host));
   identity_.emplace(std::move(opened));
   return absl::OkStatus();
 }

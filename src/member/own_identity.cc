@@ -57,7 +57,7 @@ absl::Status SaveUnlessItHangs(FolderWriter* writer, const store::IdentityRecord
 
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
                                          const std::optional<wire::Tags>& tags, int lock,
-                                         FolderWriter* writer) {
+                                         FolderWriter* writer, bool defers_cluster) {
   if (folder.empty()) return IdentityInMemory(cluster, tags.value_or(wire::Tags()));
   MUSTER_ASSIGN_OR_RETURN(store::DataFolder locked, store::DataFolder::Open(folder, lock));
   store::IdentityFile file(folder);
@@ -99,8 +99,13 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   }
   // Saved before it is used, so that two runs never share an epoch, even after a crash.
   ++record.epoch;
+  store::IdentityRecord stored = record;
+  if (defers_cluster && !former_cluster.empty()) {
+    stored.cluster = former_cluster;
+    stored.peers = former_peers;
+  }
   absl::Status saved =
-      is_new || writer == nullptr ? file.Save(record) : SaveUnlessItHangs(writer, record, &file);
+      is_new || writer == nullptr ? file.Save(stored) : SaveUnlessItHangs(writer, stored, &file);
   if (!saved.ok() && is_new) {
     return Error::Of(saved)
         .During("cannot save this host's identity")
@@ -111,6 +116,12 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   if (!saved.ok()) record.epoch += RandomBits() % kUnsavedEpochs;
   return OwnIdentity{std::move(locked), std::move(file),           std::move(record),
                      std::move(saved),  std::move(former_cluster), std::move(former_peers)};
+}
+
+void SaveNewCluster(OwnIdentity* identity, FolderWriter* writer) {
+  // After an error, the IdentityKeeper tries again.
+  if (identity->former_cluster.empty() || !identity->saved.ok()) return;
+  identity->saved = SaveUnlessItHangs(writer, identity->record, &identity->file);
 }
 
 uint64_t RandomBits() {

@@ -34,9 +34,15 @@ struct OwnIdentity {
 // stay. Errors have three lines. `lock` is the lock's descriptor if the previous program of this
 // process left it open, else -1. Without a folder, the identity is new and only in memory. With a
 // `writer`, an old identity is saved by its Await(), and a disk that hangs counts as a full one.
+// With `defers_cluster`, the file keeps the former cluster until SaveNewCluster().
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
                                          const std::optional<wire::Tags>& tags = {}, int lock = -1,
-                                         FolderWriter* writer = nullptr);
+                                         FolderWriter* writer = nullptr,
+                                         bool defers_cluster = false);
+
+// Call it when the disk shows which cluster the stored events belong to. If the new name were saved
+// earlier, a failed start would make the next one take them for events of the new cluster.
+void SaveNewCluster(OwnIdentity* identity, FolderWriter* writer);
 
 // From the system's random source. Aborts if there is none.
 uint64_t RandomBits();

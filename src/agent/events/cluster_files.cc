@@ -1,9 +1,7 @@
 #include "src/agent/events/cluster_files.h"
 
 #include <glog/logging.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <utility>
 
 #include "src/base/error.h"
@@ -30,9 +28,7 @@ std::optional<std::string> ClusterFile::Read() const {
 
 member::FolderWriter::Job ClusterFile::SaveJob(std::optional<std::string> text) const {
   return [path = path_, text = std::move(text)] {
-    if (text) return store::ReplaceDurably(path, *text + "\n");
-    const bool is_gone = access(path.c_str(), F_OK) != 0 || unlink(path.c_str()) == 0;
-    return is_gone ? absl::OkStatus() : store::FileError("remove", path, errno);
+    return text ? store::ReplaceDurably(path, *text + "\n") : store::RemoveDurably(path);
   };
 }
 

@@ -56,6 +56,7 @@ ClusterState::ClusterState(member::Member* member, const FormerPeers& former_pee
   is_restore_ordered_ = !note_.restore.empty();
   NoteChange(former_peers);
   note_file_.SaveAtStart(NoteText());
+  member::SaveNewCluster(&member_.identity(), &member_.folder());
   if (has_choice()) ApplyChoice(limits);
   if (!note_.restore.empty()) Restore();
   if (!last_.unreviewed.empty() && !shelf_.Has(last_.unreviewed)) last_.unreviewed.clear();

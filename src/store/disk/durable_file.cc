@@ -79,14 +79,28 @@ absl::Status WriteDurably(const std::string& path, std::string_view text) {
   return fsync(file.get()) == 0 ? absl::OkStatus() : FileError("write", path, errno);
 }
 
-absl::Status RenameDurably(const std::string& from, const std::string& to) {
-  if (rename(from.c_str(), to.c_str()) != 0) return FileError("rename", from, errno);
-  const std::string path = to.substr(0, to.rfind('/') + 1);
+namespace {
+
+absl::Status SyncFolderOf(const std::string& file) {
+  const std::string path = file.substr(0, file.rfind('/') + 1);
   const Descriptor folder(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.get() < 0) return FileError("open", path, errno);
   // Some file systems cannot sync a folder and return EINVAL. There is no alternative on them.
   if (fsync(folder.get()) == 0 || errno == EINVAL) return absl::OkStatus();
   return FileError("sync", path, errno);
+}
+
+}  // namespace
+
+absl::Status RenameDurably(const std::string& from, const std::string& to) {
+  if (rename(from.c_str(), to.c_str()) != 0) return FileError("rename", from, errno);
+  return SyncFolderOf(to);
+}
+
+absl::Status RemoveDurably(const std::string& path) {
+  // On a read-only disk, unlink() fails even if there is no such file.
+  if (access(path.c_str(), F_OK) != 0) return absl::OkStatus();
+  return unlink(path.c_str()) == 0 ? SyncFolderOf(path) : FileError("remove", path, errno);
 }
 
 absl::Status ReplaceDurably(const std::string& path, std::string_view text) {

@@ -54,6 +54,9 @@ absl::Status RenameDurably(const std::string& from, const std::string& to);
 // Both steps, by way of PATH.new.
 absl::Status ReplaceDurably(const std::string& path, std::string_view text);
 
+// Removes a file if it exists, and syncs its folder.
+absl::Status RemoveDurably(const std::string& path);
+
 // The error of a file operation. Its fact is "cannot WHAT PATH: REASON". `error` is from errno.
 absl::Status FileError(std::string_view what, const std::string& path, int error);
 
