@@ -9,8 +9,8 @@ namespace muster::core::events {
 
 bool CatchUp::is_whole() const {
   if (!is_current() || !sync_.has_matched) return false;
-  return sync_.is_final || (sync_.matched.size() >= std::min(view_.others_up(), kMatchesMax) &&
-                            UnmatchedSponsor() == nullptr);
+  const size_t needed = view_.others_up() <= kFewPeers ? view_.others_up() : kSample;
+  return sync_.is_final || (sync_.matched.size() >= needed && UnmatchedSponsor() == nullptr);
 }
 
 void CatchUp::NoticeMeeting() {
@@ -70,7 +70,7 @@ void CatchUp::OnMatch(const HostId& peer) {
   if (is_audited || sync_.is_final) audit_.reset();  // `peer` may have pointed into it
   evidence_at_ = turn_.now;
   // That process no longer has these values itself, for example because it has archived them.
-  absl::erase_if(missing_, [&](const auto& each) { return each.second.holder == process; });
+  std::erase_if(missing_, [&](const auto& each) { return each.second.holder == process; });
 
   if (!sync_.is_final && !sync_.met_at.is_never()) {
     // An older agent cannot say whether it is complete.
@@ -142,7 +142,13 @@ TimePoint CatchUp::ask_at() const {
   if (is_whole()) {
     return std::max(std::max(since, evidence_at_) + period * kPeriodsUntilAsk, asked_at_ + period);
   }
-  if (is_current() && sync_.is_next_due) return turn_.now;
+  if (is_current() && sync_.has_matched) {
+    // Users wait for the member list anyway. Until it is whole, many peers do not know this member.
+    if (!proofs.list.is_whole) return asked_at_ + period;
+    if (sync_.is_next_due) return turn_.now;
+    // Fast retries to dozens of peers would slow down a mass start.
+    if (sync_.matched.size() >= kFastMatches) return std::max(progress_at_, asked_at_) + period / 2;
+  }
   const int tries = is_current() ? std::min(unanswered_, 2 * kTriesPerPeer) : 0;
   return std::max({since, progress_at_, asked_at_}) +
          std::min(kFirstPatience * (int64_t{1} << tries), period);
@@ -167,8 +173,8 @@ const MemberView* CatchUp::TakeAsk() {
 // In a large cluster, the sponsor comes last, so that a mass start does not fetch everything there.
 const MemberView* CatchUp::NextUnmatched() {
   const MemberView* const sponsor = UnmatchedSponsor();
-  const bool is_its_turn = view_.others_up() <= kMatchesMax ? sync_.asked.is_zero()
-                                                            : sync_.matched.size() >= kMatchesMax;
+  const bool is_its_turn =
+      view_.others_up() <= kFewPeers ? sync_.asked.is_zero() : sync_.matched.size() >= kSample;
   return sponsor != nullptr && is_its_turn ? sponsor : NextPeer(true);
 }
 

@@ -2,10 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
@@ -27,10 +27,13 @@ class CatchUp {
   static constexpr int64_t kPeriodsUntilAsk = 5;
   // This long after a meeting, the members that can be reached are expected to be in the list.
   static constexpr Duration kDiscoveryTime = Duration::Seconds(10);
-  // If no peer is complete, at most this many must be matched.
-  static constexpr size_t kMatchesMax = 64;
+  // If no peer is complete, all must be matched. Among more than kFewPeers, a sample is enough. One
+  // of 64 would slow down the start of 128 agents by a tenth.
+  static constexpr size_t kFewPeers = 64;
+  static constexpr size_t kSample = 24;
   // The first timeout of a request after a meeting. It doubles up to a period.
   static constexpr Duration kFirstPatience = Duration::Millis(25);
+  static constexpr size_t kFastMatches = 4;  // afterwards, the timeout is half a period
   static constexpr int kTriesPerPeer = 5;
 
   // `values_outlive_holders` is false for services, which end with their member.
@@ -85,9 +88,9 @@ class CatchUp {
     TimePoint met_at = TimePoint::Never();
     bool is_final = false;
     bool has_matched = false;
-    bool is_next_due = false;              // the last peer asked is matched
-    HostId asked = {};                     // the last peer asked
-    absl::btree_set<HostId> matched = {};  // only members that are up
+    bool is_next_due = false;       // the last peer asked is matched
+    HostId asked = {};              // the last peer asked
+    std::set<HostId> matched = {};  // only members that are up
   };
   struct Audit {
     Process peer;
@@ -120,7 +123,7 @@ class CatchUp {
   Sync sync_;
   std::optional<Audit> audit_;
   // The values that an initial synchronization has not received, by subject. They outlast audits.
-  absl::btree_map<HostId, MissingValue> missing_;
+  std::map<HostId, MissingValue> missing_;
 
   size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};  // of NextPeer(), by its argument
   TimePoint asked_at_;

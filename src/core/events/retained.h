@@ -2,12 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
@@ -64,8 +64,8 @@ class Retained {
   void Count(const UserEvent& event, bool is_there);
 
   Limits limits_;
-  absl::btree_map<HostId, UserEventRef> values_;               // by subject, removals too
-  absl::btree_set<std::pair<Sequence, HostId>> old_removals_;  // rank and subject
+  absl::btree_map<HostId, UserEventRef> values_;        // by subject, removals too
+  std::set<std::pair<Sequence, HostId>> old_removals_;  // rank and subject
   size_t keys_ = 0;
   size_t bytes_ = 0;
 };
