@@ -65,7 +65,7 @@ class Admin:
     def _confirm_move(self, host: Machine) -> None:
         """If the new cluster has none of its keys, the check of a moved host asks for this."""
         if host.facts.is_member and wait(
-                lambda: "if the host was moved" in self._rack.muster.alarm(host), 2, 0.5):
+                lambda: "appears to have moved" in self._rack.muster.alarm(host), 2, 0.5):
             self.apply_settings(host)
 
     def restart(self, host: Machine) -> bool:
