@@ -168,6 +168,16 @@ TEST_F(ValuesTest, BesideAnOlderMemberAnOldRemovalDoesNotBlockASmallVersion) {
   ExpectEverywhere({{"k", "again"}});
 }
 
+TEST_F(ValuesTest, RemovingAnAbsentKeyDoesNotDefeatALaterWriteOfAnOlderMember) {
+  const int first = Add(), older = Add(first, "0.12.0");
+  Isolate(older);
+  Put(first, "k", "");
+  Pass(1);
+  Put(older, "k", "later", 1);
+  Recover();
+  ExpectEverywhere({{"k", "later"}});
+}
+
 TEST_F(ValuesTest, AnIncompleteHostConfirmsNoOther) {
   const int holder = Add();
   const std::string large(3000, 'x');

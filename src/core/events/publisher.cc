@@ -66,7 +66,9 @@ absl::Status Publisher::Validate(Draft* draft) const {
     const UserEventRef old = parts_.retained.Find(Retained::SubjectOf(draft->name, draft->key));
     if (old != nullptr && !old->is_removal()) return absl::OkStatus();
     // Across a partition, the key may have an earlier value, which this removal must override.
-    if (!only_values_ && parts_.retained.has_spare_removals()) return absl::OkStatus();
+    // It would also override a later value of an older agent, whose versions are counts.
+    if (parts_.values.keeps_removals() && parts_.retained.has_spare_removals())
+      return absl::OkStatus();
     draft->is_retained = draft->is_early;
     if (!draft->is_retained) return absl::OkStatus();
   }

@@ -48,7 +48,7 @@ class Publisher {
   void Run();
 
  private:
-  // Clears Draft::is_retained if there is no value to remove, and little room for removals.
+  // Clears Draft::is_retained if there is no value to remove, and the removal cannot be recorded.
   absl::Status Validate(Draft* draft) const;
   // Lets one event or one bundle leave. False: none is ready.
   bool SendNext();

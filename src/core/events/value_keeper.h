@@ -21,6 +21,8 @@ class ValueKeeper {
   ValueKeeper(const GuestTools& tools, const Start& start, const History& history,
               Retained* retained, MarkKeeper* mark_keeper, Pulls* pulls);
 
+  bool keeps_removals() const { return mark_keeper_.keeps_removals(); }
+
   // False if the set has a newer value.
   bool TakeValue(const UserEventRef& event);
   // The same for an event that readers do not get in its order. They hear of the new value.
