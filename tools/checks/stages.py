@@ -91,8 +91,9 @@ STAGES = {
         targets=f"//tests/store/... {_unit_tests('agent member store')}", command=_THREADS)),
     "long-checked": Stage("further tests under the other sanitizers", Bazel(
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
-    "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)",
-                        Script("/usr/bin/env TEST_CUTS=100 tests/life/run disk_loses_power")),
+    "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
+        targets="//tests/life",
+        command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
     "files": Stage("compiles each source separately, which shows missing includes", Bazel(
         targets="//src/...", command="build --config=files --output_groups=compilation_outputs")),
     "artifacts": Stage("makes each kind of package of the last commit; installs it (needs root)",
