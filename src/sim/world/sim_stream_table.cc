@@ -253,8 +253,9 @@ void StreamTable::HandleData(const SimEvent& event, Receiver* receiver) {
   End& end = c.ends[event.end];
   --c.in_flight;
   if (!end.open) {
-    // The kernel resets the connection if the process is gone or has closed it.
-    if (!event.fin && hosts_[end.host].listener() != Listener::kNothing) {
+    // The kernel resets the connection if the process is gone or has closed it. With a wrong key, a
+    // real peer sends no frames, so no reset can overtake the rejection.
+    if (!event.fin && DoKeysFit(c) && hosts_[end.host].listener() != Listener::kNothing) {
       SendReset(event.connection, 1 - event.end);
     }
     FreeIfDone(event.connection);
