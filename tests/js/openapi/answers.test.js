@@ -198,7 +198,7 @@ test('the datastore, keys, and the end of members', PATIENCE, async () => {
   await api.call('forceLeave', { name: 'n*', prune: true, evict: false });
   await api.call('changeKeys', { body: { action: 'add', force: true } });
   const { started } = await api.call('getStatus');
-  await api.call('restartAgent', { restore: '' });
+  assert.ok((await api.call('restartAgent', { restore: '', cluster_data: 'keep' })).note);
   await until('the agent is back', async () => {
     const status = await api.call('getStatus').catch(() => ({ started }));
     return status.started !== started && status.ready;
