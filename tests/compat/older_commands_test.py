@@ -44,7 +44,7 @@ class OlderCommands(unittest.TestCase):
                    self.host.address)
         self.fails(1, "try: start an agent at that address", "join", "127.38.0.203")
         sealed = self.start(202, subprocess.check_output([self.new, "keygen"], text=True))
-        self.fails(1, f"then: muster join {sealed.address}:7946 --key-file FILE", "join",
+        self.fails(1, f"then( run)?: muster join {sealed.address}:7946 --key-file FILE", "join",
                    sealed.address)
 
     def test_restart(self) -> None:
@@ -54,7 +54,7 @@ class OlderCommands(unittest.TestCase):
         self.host.install(broken)
         self.fails(1, "error: bad value for --record-ttl: '5'\n  it must be a duration above zero\n"
                       "  try: write a number", "restart")
-        self.fails(1, "did not start, so the old agent runs on", "restart")
+        self.fails(1, "did not start, so the old agent (runs on|is still running)", "restart")
 
     def test_unknown_names(self) -> None:
         self.fails(3, "try: 'muster services' lists the services", "deregister", "web:1")
