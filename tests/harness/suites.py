@@ -120,15 +120,15 @@ def run(suite: unittest.TestSuite, failfast: bool = False) -> int:
     return junit.report(result.cases())
 
 
-def main(default: Iterable[str] = (), failfast: bool = False) -> int:
-    """Runs the classes or methods of the main script that its arguments name.
+class _CommandLine(unittest.TestProgram):
+    """Parses the arguments of unittest, and loads the tests without running them."""
+    test: unittest.TestSuite
 
-    Without arguments, it runs those in `default`, or else all.
-    """
-    loader, script = unittest.defaultTestLoader, sys.modules["__main__"]
-    if any(word.startswith("-") for word in sys.argv[1:]):
-        print(script.__doc__, file=sys.stderr)
-        return 0 if sys.argv[1] in ("-h", "--help") else 2
-    names = sys.argv[1:] or list(default)
-    return run(loader.loadTestsFromNames(names, script) if names else
-               loader.loadTestsFromModule(script), failfast)
+    def runTests(self) -> None:
+        pass
+
+
+def main(default: Iterable[str] | None = None, failfast: bool | None = None) -> int:
+    """Like unittest.main(), but with our report. Returns the exit code."""
+    parsed = _CommandLine(defaultTest=default, failfast=failfast)
+    return run(parsed.test, bool(parsed.failfast))
