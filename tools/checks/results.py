@@ -81,8 +81,8 @@ def _read(outputs, name):
 
 
 def _bazel_command(options, label, case):
-    return shlex.join(["bazel", "test", *(each for each in options if each.startswith("--config")),
-                       label, *([f"--test_filter={case}"] if case else [])])
+    kept = [each for each in options if each.startswith(("--config", "--test_env"))]
+    return shlex.join(["bazel", "test", *kept, label, *([f"--test_filter={case}"] if case else [])])
 
 
 def count_events(lines, exit_code, options=()):

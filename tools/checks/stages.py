@@ -10,6 +10,11 @@ class Bazel:
     targets: str = "//..."
     command: str = "test --build_tests_only"
 
+    @property
+    def takes_patterns(self) -> bool:
+        """Whether the user's target patterns replace its tests. A script suite always runs."""
+        return self.tags in ("", "quick", "-quick", "unit", "e2e", "sweeps", "bench")
+
 
 @dataclasses.dataclass(frozen=True)
 class Script:
@@ -24,6 +29,10 @@ class Stage:
     summary: str
     work: Bazel | Script
     packages: str = ""  # the argument of tools/setup
+
+    @property
+    def needs_root(self) -> bool:
+        return self.summary.endswith("(needs root)")
 
 
 def _unit_tests(directories: str) -> str:

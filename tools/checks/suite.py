@@ -3,7 +3,7 @@
   tools/test                          the stage quick
   tools/test all                      everything that CI runs
   tools/test release                  the long statistical runs, and every kind of package
-  tools/test STAGE... [//PATTERN...]  some stages; patterns replace the targets of a stage
+  tools/test STAGE... [//PATTERN...]  some stages; patterns replace the targets of C++ stages
 """
 
 import concurrent.futures
@@ -51,7 +51,9 @@ class Suite:
             scripts = {}
             for name in group:
                 print(f"== {name}: {STAGES[name].summary}", flush=True)
-                if isinstance(work := STAGES[name].work, Bazel):
+                if STAGES[name].needs_root and os.geteuid() != 0:
+                    self.total.failures.append(f"left out: {name} (needs root)")
+                elif isinstance(work := STAGES[name].work, Bazel):
                     self._run_bazel(name, work)
                 elif work.only_with and not shutil.which(work.only_with):
                     self._note(f"{name}: left out, because {work.only_with} is missing")
@@ -85,8 +87,11 @@ class Suite:
 
     def _run_bazel(self, name: str, work: Bazel) -> None:
         start, command = time.monotonic(), work.command.split()
-        targets = self._patterns or work.targets.split()
-        tags = [work.tags] if work.tags and not self._patterns else []
+        patterns = self._patterns if work.takes_patterns else []
+        targets = patterns or work.targets.split()
+        tags = [work.tags] if work.tags and not patterns else []
+        command += [f"--test_env={variable}={value}" for variable, value in os.environ.items()
+                    if variable.startswith("TEST_")]  # such as TEST_SEED
         if name in ("field", "rest") and not os.path.exists("/dev/loop-control"):
             self._note(f"{name}: the tests that need loop devices are left out")
             tags.append("-requires-loop-devices")

@@ -53,6 +53,17 @@ class Stages(unittest.TestCase):
         self.assertIn("extra: left out, because no-such-program is missing",
                       self.expect(["quick", "extra"], 0, "2 passed, 0 failed"))
 
+    def test_a_stage_that_was_asked_for_must_run(self):
+        suite.STAGES["hosts"] = Stage("hosts (needs root)", Script("quick", False))
+        self.enterContext(mock.patch.object(os, "geteuid", return_value=1000))
+        self.assertIn("left out: hosts", self.expect(["quick", "hosts"], 1, "2 passed, 1 failed"))
+
+    def test_a_pattern_does_not_replace_a_script_suite(self):
+        suite.STAGES.update(stages.STAGES)
+        call = self.enterContext(mock.patch.object(subprocess, "call", return_value=0))
+        self.expect(["unit", "api", "//a"], 0, "0 passed, 0 failed")
+        self.assertEqual([each.args[0][-1] for each in call.call_args_list[1:]], ["//a", "//..."])
+
     def test_nothing_run_is_no_success(self):
         self.expect(["extra"], 1, "0 passed, 1 failed")
 
