@@ -13,6 +13,7 @@ from recipes import TUTORIAL
 from tests.dns import unpacked
 from tests.dns.client import CONFIG
 from tests.dns.client import Client
+from tests.harness import warning_lines
 from tests.life.rack import DEADLINE
 from tests.life.rack import read
 
@@ -44,13 +45,15 @@ class Edge(Client):
                               env=self.host.environment, stdin=subprocess.DEVNULL,
                               capture_output=True, timeout=DEADLINE)
         assert done.returncode == 0, f"{shlex.join(command)}: {done.stdout}{done.stderr}"
+        return done.stderr
 
     def follow(self, page, path, part=""):
         block = recipes.for_file(page, path, part)
         (self.append if "add" in block.attributes else self.write)(path, block.text)
 
     def type(self, page, start):
-        self.succeeds("sh", "-c", recipes.command(page, start))
+        printed = self.succeeds("sh", "-c", recipes.command(page, start))
+        assert not warning_lines.unexpected(printed), f"{start}: {printed}"
 
     def enable(self, name, port=None, text=None):
         """Starts a unit. By default, it is that of Debian's package."""

@@ -248,6 +248,7 @@ class Player:
         self.scene.start_balancers(plan.has_traefik)
         self.scene.fed.set_up_discovery(plan.has_prometheus_feed)
         self.scene.wait_for_balancers()
+        self.scene.check_warnings()
         for count, steps in enumerate(plan.rounds, 1):
             try:
                 self._take(steps)

@@ -45,8 +45,8 @@ def containing(page, part):
 
 
 def command(page, start):
-    """The command of one line that begins with these words, without sudo."""
+    """The command that begins with these words, without sudo. Examples of --check are skipped."""
     lines = {line.removeprefix("sudo ") for block in _blocks(page) if block.language == "sh"
-             for line in block.text.splitlines() if not line.endswith("\\")}
+             for line in block.text.replace("\\\n", "").splitlines() if "--check" not in line}
     return _only([line for line in lines if line.startswith(start)],
                  f"commands '{start}' in {page}.md")

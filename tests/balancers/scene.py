@@ -14,6 +14,7 @@ from model import Instance
 from model import Model
 from model import Source
 from tests.harness import agents
+from tests.harness import warning_lines
 from tests.life import rack
 
 BACKEND = [sys.executable, "-IS", str(Path(__file__).with_name("backend.py"))]
@@ -110,6 +111,12 @@ class Scene:
                           if name == service and other is not balancer]
                 raise agents.Failure("\n".join(filter(None, [str(failure), *others]))) from None
         self.model.note_settled()
+
+    def check_warnings(self, *expected):
+        """Fails if a feed or `muster run` has printed a warning that matches no pattern."""
+        found = [f"{host.name}: {line}" for host in self.rack.hosts
+                 for line in warning_lines.unexpected(host.log(), expected)]
+        assert not found, "\n".join(["unexpected warnings:", *found])
 
     def wait_for_targets(self):
         agents.wait_for(lambda: judge.fault_of_targets(self.fed, self.model))

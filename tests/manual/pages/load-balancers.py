@@ -39,7 +39,6 @@ def haproxy_follows_without_a_reload(page):
         page.web2.run("systemctl start web")
         answers_come_from(page, HAPROXY, "web-2", "web-3")
 
-    restart_web_2()  # by then, the reload at the start of the feed is over
     workers = page.web1.run("pgrep --newest --exact haproxy")
     restart_web_2()
     weigh = ("curl -fsS --unix-socket /run/muster/agent.sock http://muster/v1/services/web:8080 "
