@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { Cluster, PROGRAM, start, until } from '../testing/cluster.js';
+import { Cluster, PROGRAM, start, until, warningsOf } from '../testing/cluster.js';
 import { DEADLINE_MS } from '../testing/timing.js';
 import { get } from './load.js';
 
@@ -38,6 +38,11 @@ export class Site {
     for (const { program } of this.balancers) await program.stop();
     await Promise.all([...this.#backends.values()].map((program) => program.stop('SIGKILL')));
     await this.cluster.stop();
+  }
+
+  // What the feeds and the current `muster run` processes have warned about.
+  get warnings() {
+    return warningsOf(...this.balancers.map(({ program }) => program), ...this.#backends.values());
   }
 
   // The number of its agent.
@@ -98,7 +103,7 @@ export class Site {
     const folder = `${this.cluster.folder}/${kind}${number}`;
     const address = `${this.cluster.ip(this.balancerHost)}:${8080 + number}`;
     const program = await start(START, [kind, folder, address, ...mode], / up$/,
-      { MUSTER_AGENT: this.agent });
+      { MUSTER_AGENT: this.agent, NO_RETRIES: '1' }); // retries would hide an outdated list
     const balancer = {
       kind,
       folder,

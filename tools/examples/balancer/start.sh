@@ -8,6 +8,7 @@
 #
 # With 'alone', it keeps its first list. The programs are unpacked to ~/.cache/muster-balancer, so
 # no service starts. The variables MUSTER_PROGRAM and MUSTER_AGENT choose another program and agent.
+# NO_RETRIES=1 disables retries, so that tests and benchmarks see every failed connection.
 set -euo pipefail
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
 
@@ -33,6 +34,10 @@ conf=$(<"$here/$kind.conf")
 conf=${conf//'{address}'/$address}
 conf=${conf//'{folder}'/$folder}
 conf=${conf//'{user}'/$(id -un) $(id -gn)}
+if [[ -n ${NO_RETRIES:-} ]]; then
+  conf=${conf/retries 10/retries 0}
+  conf=${conf/proxy_next_upstream error timeout/proxy_next_upstream off}
+fi
 printf '%s\n' "$conf" >"$folder/$kind.conf"
 
 list=$folder/web.$kind
@@ -49,7 +54,23 @@ fi
 [[ ${4:-} != alone ]] || exec "${server[@]}"
 [[ $kind == haproxy ]] || feed+=(--exec "${server[*]} -t -q && ${server[*]} -s reload")
 
-trap 'kill $(jobs -p)' EXIT
+is_ready() {
+  if [[ $kind == haproxy ]]; then
+    [[ -S $folder/haproxy.sock ]]
+  else
+    grep -qsx "$server_pid" "$folder/nginx.pid"
+  fi
+}
+
+[[ $kind == nginx ]] || rm -f "$folder/haproxy.sock"
+trap 'jobs -p | xargs -r kill' EXIT
 "${server[@]}" &
+server_pid=$!
+# The feed warns if it cannot update the server, so the server gets a minute to start.
+for _ in {1..600}; do
+  is_ready && break
+  kill -0 "$server_pid" 2>/dev/null || exit 1
+  sleep 0.1
+done
 "${feed[@]}" &
 wait -n

@@ -50,6 +50,15 @@ export async function start(command, args, isReady, environment = {}) {
   };
 }
 
+// On a loaded machine, any application can start so slowly that this warning is true.
+const SLOW_START = /is not up yet: .* reports 'connection refused'/;
+
+// The warnings that Muster's commands have printed. `programs` are results of start().
+export function warningsOf(...programs) {
+  return programs.flatMap(({ said }) => said)
+    .filter((line) => line.startsWith('warning: ') && !SLOW_START.test(line));
+}
+
 async function inTime(promise, expected) {
   let timer;
   const late = new Promise((_, reject) => {

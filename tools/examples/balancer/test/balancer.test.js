@@ -23,6 +23,7 @@ async function open(t) {
   loads.push(...site.balancers.map(({ url }) => new Load(url, PER_SECOND)));
   await until('all backends answer through both balancers', () => (
     loads.every(({ served }) => served.size === Site.BACKENDS)));
+  assert.deepEqual(site.warnings, []);
   return { site, loads };
 }
 
@@ -60,6 +61,7 @@ test('a restart of all backends in turn loses no request', async (t) => {
     });
   }
   for (const { failures } of loads) assert.deepEqual(failures, []);
+  assert.deepEqual(site.warnings, []);
 });
 
 test('an agent that restarts takes no backend away', async (t) => {

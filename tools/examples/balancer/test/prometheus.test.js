@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { PROGRAM, start, until } from '../../testing/cluster.js';
+import { PROGRAM, start, until, warningsOf } from '../../testing/cluster.js';
 import { Site } from '../site.js';
 
 const UNPACK = fileURLToPath(new URL('../../unpack', import.meta.url));
@@ -70,6 +70,7 @@ test('Prometheus follows a service', async () => {
     await expectTargets(all);
     site.killBackend(3);
     await expectTargets(all.filter((number) => number !== 3));
+    assert.deepEqual(warningsOf(feed), []);
 
     all.filter((number) => number !== 3).forEach((number) => site.killBackend(number));
     await until('the alert begins', async () => (await get('alerts')).alerts.some(({ labels }) => (
