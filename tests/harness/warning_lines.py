@@ -6,6 +6,8 @@ from collections.abc import Sequence
 WARNING = re.compile(r"^warning: .*", re.MULTILINE)
 # On a loaded machine, any application can start so slowly that this warning is true.
 SLOW_START = r"is not up yet: .* reports 'connection refused'"
+# True on a host that a test has disconnected from all its peers, until it has synchronized again.
+ISOLATION = ("isolated: none of", "which of the two hosts is isolated", "no peer has confirmed")
 
 
 def unexpected(text: str, expected: Sequence[str] = ()) -> list[str]:

@@ -11,6 +11,7 @@ import hosts
 from blocks import Fault
 from disks import USER
 from hosts import wait_for
+from tests.harness import warning_lines
 
 LONGEST = 900  # seconds for one command; some compile or simulate
 CONFIG = "/etc/muster/muster.toml"
@@ -75,6 +76,9 @@ class Host(hosts.Host):
         self._boot.wait(LONGEST)
         super().power_off()
         self.start()
+
+    def journal(self):
+        return self.run("journalctl --output cat | iconv -cf utf8 -t utf8", check=False)
 
     def write(self, path, text, append=False, make_folder=True):
         """Files outside the home folder are written as root. An existing file keeps its rights."""
@@ -155,6 +159,7 @@ class Page:
         self.block = None  # where the reader is
         self.output = ""  # of the last block that ran
         self.jobs = []
+        self._printed = []  # (line, host, output) of each command
         self._is_verbose = is_verbose
 
     def join(self):
@@ -190,6 +195,14 @@ class Page:
                     is_last = line == commands[-1][0]
                     self._type(host, line, command, is_last * int(block.attributes.get("exit", 0)))
 
+    def unexpected_warnings(self, expected):
+        """A fault for each such warning of a command, a background block or a systemd unit."""
+        printed = [*self._printed, *((job.block.line, job.host, job.output()) for job in self.jobs),
+                   *((1, host, host.journal()) for host in self.hosts)]
+        return [Fault(line, f"on {host.name}: unexpected {warning}")
+                for line, host, text in printed
+                for warning in warning_lines.unexpected(text, expected)]
+
     def _type(self, host, line, command, expected=0):
         end = time.monotonic() + (hosts.DEADLINE if LOOKS.match(command) else 0)
         typed = checkout.for_host(command, host)
@@ -201,6 +214,7 @@ class Page:
             time.sleep(1)
             code, output = host.type(typed)
         self.output += output + "\n"
+        self._printed.append((line, host, output))
         if self._is_verbose:
             print(f"{host.name}$ {command}\n{output}".rstrip(), flush=True)
         if code != expected:

@@ -50,6 +50,10 @@ ssh web-1 sudo muster members --expect 3
 ```sh exit=3
 sudo muster member web-4
 ```
+```sh
+sudo muster members -o json -o wide
+sudo systemd-run --wait muster members -o json -o wide && sudo journalctl --sync
+```
 ```sh on=web-2
 true
 { echo why; false; } | cat && true
@@ -58,7 +62,9 @@ true
 """
 FAULTS_WITH_HOSTS = [
     "1: on web-1, in the background: exit code 7",
-    "22: on web-2: exit code 1, not 0\n$ { echo why; false; } | cat && true\nwhy"]
+    "1: on web-1: unexpected warning: ",
+    "21: on web-1: unexpected warning: ",
+    "26: on web-2: exit code 1, not 0\n$ { echo why; false; } | cat && true\nwhy"]
 
 
 @contextlib.contextmanager

@@ -116,7 +116,7 @@ class Trial:
             self.counts["ran"] = 0
             with self._noting_faults():
                 # A helper can have variables, so each attempt loads it again.
-                self._follow(found, self._steps(found, self._load_helper()), root)
+                self._follow(found, self._load_helper(), root)
             if self.faults[earlier:]:
                 raise PageFailed
 
@@ -127,7 +127,8 @@ class Trial:
         except AssertionError as stalled:
             self.faults.append(Fault(self.line, str(stalled)))
 
-    def _follow(self, found, steps, root):
+    def _follow(self, found, helper, root):
+        steps = self._steps(found, helper)
         is_installed = self.name not in NOT_INSTALLED
         with hosts.Lan() as lan, contextlib.ExitStack() as running:
             lan.root = disks.with_muster(root, f"{lan.folder}/package", self.package, is_installed)
@@ -142,6 +143,7 @@ class Trial:
             for job in page.jobs:
                 with self._noting_faults():
                     job.check()
+            self.faults += page.unexpected_warnings(helper.get("WARNINGS", ()))
             if self.faults and self.is_verbose:
                 for host in page.hosts:
                     print(host.run("journalctl --lines 20 --unit 'muster*'", check=False))

@@ -2,6 +2,9 @@
 
 import languages
 from reader import after
+from tests.harness import warning_lines
+
+WARNINGS = warning_lines.ISOLATION  # the test stops both peers
 
 
 @after("sudo ./app")

@@ -2,6 +2,8 @@
 
 from reader import after
 
+WARNINGS = ["no other instance of (docs|front) is up"]  # each has one instance
+
 
 def prepare(page):
     page.web2.run("systemd-run muster run --service web:8080 -- python3 -m http.server 8080")

@@ -5,6 +5,9 @@ import re
 
 from reader import after
 
+# The page shows a tolerance that is too short.
+WARNINGS = ["a tolerance of 1.000s leaves no room", "exceeds the longest ack timeout of 500ms"]
+
 with open(os.path.join(os.path.dirname(__file__), "../../../src/manual/simulating.md"),
           encoding="utf-8") as file:
     EXPLAINED, SIMULATED = re.findall(r"```text\n(.*?)\n```", file.read(), re.DOTALL)

@@ -7,6 +7,9 @@ import tempfile
 
 from disks import USER
 from reader import after, before
+from tests.harness import warning_lines
+
+WARNINGS = warning_lines.ISOLATION  # the test disconnects two hosts
 
 TOP = os.path.abspath(f"{os.path.dirname(__file__)}/../../..")
 NODE = "pgrep --full '^node /srv/shop/server.mjs'"
