@@ -40,7 +40,7 @@ class KeptServers {
     std::function<bool(const model::ServiceInstance&)> is_missing;
     // How many instances of this service are up.
     std::function<size_t(const std::string& name)> up;
-    // Whether an instance of the same service, with the same tags and zone, is up.
+    // Whether an instance of the same service, with the same tags and zone, has taken over.
     std::function<bool(const model::KeptServer&)> has_substitute;
     // The agent has fetched the services of its peers since its start.
     std::function<bool()> is_synced;
