@@ -149,7 +149,7 @@ Result<bool> Delivery::Write() {
     std::string line = std::to_string(up) + (up == 1 ? " instance is up" : " instances are up");
     if (held_ > 0) {
       line += "; because all are flapping, the list keeps " + std::to_string(held_) +
-              (held_ == 1 ? " that is" : " that are") + " down or draining for up to " +
+              (held_ == 1 ? " that is" : " that are") + " down for up to " +
               FormatSpan(FlapFilter::kGoneAfter);
     }
     context_.output.Talk(TerminalSafe(options_.to) + ": " + line);

@@ -5,7 +5,7 @@
 
 namespace muster::cli {
 
-bool FlapFilter::Note(TimePoint now, bool is_up, Record* record) {
+bool FlapFilter::Note(TimePoint now, bool is_up, bool is_draining, Record* record) {
   // Before the change, so that a steady time counts even if nobody has looked at its end.
   if (record->flaps && record->is_up && now - record->since >= kSteadyAfter) {
     record->flaps = false;
@@ -13,39 +13,45 @@ bool FlapFilter::Note(TimePoint now, bool is_up, Record* record) {
   }
   if (std::exchange(record->is_up, is_up) == is_up) return false;
   record->since = now;
-  if (is_up) return false;
+  if (is_up || is_draining) return false;
   record->falls.push_front(now);
   if (record->falls.size() < kFalls) return false;
   record->falls.resize(kFalls);
   return now - record->falls.back() <= kFallsWithin && !std::exchange(record->flaps, true);
 }
 
-FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> up, bool by_service) {
+FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> instances,
+                                      bool by_service) {
   std::erase_if(records_, [now](const auto& each) {
     return !each.second.is_up && now - each.second.since > kFallsWithin;
   });
-  std::set<Key> keys;
-  for (const Instance& each : up) {
-    keys.insert(KeyOf(each));
-    records_[KeyOf(each)].instance = each;
+  std::set<Key> up, draining;
+  for (const Instance& each : instances) {
+    (each.is_draining ? draining : up).insert(KeyOf(each));
+    if (!each.is_draining) records_[KeyOf(each)].instance = each;
   }
+  const auto group_of = [by_service](const Key& key) { return by_service ? key.first : ""; };
   Choice choice;
-  std::vector<Instance> flapping;
+  std::set<std::string> groups_up, groups_stable;
+  for (auto& [key, record] : records_) {
+    if (Note(now, up.contains(key), draining.contains(key), &record))
+      choice.began_to_flap.push_back(record.instance);
+    if (record.is_up) groups_up.insert(group_of(key));
+    if (record.is_up && !record.flaps) groups_stable.insert(group_of(key));
+  }
+  std::erase_if(instances, [this](const Instance& each) {
+    return each.is_draining || records_.at(KeyOf(each)).flaps;
+  });
+  choice.listed = std::move(instances);
   next_ = TimePoint::Never();
   for (auto& [key, record] : records_) {
-    if (Note(now, keys.contains(key), &record)) choice.began_to_flap.push_back(record.instance);
+    const bool may_stay = std::exchange(record.may_stay, record.is_up) && !draining.contains(key);
     const TimePoint until = record.since + (record.is_up ? kSteadyAfter : kGoneAfter);
     if (!record.flaps || until <= now) continue;
-    flapping.push_back(record.instance);
     next_ = std::min(next_, until);
-  }
-  std::erase_if(up, [this](const Instance& each) { return records_[KeyOf(each)].flaps; });
-  std::set<std::string> steady;
-  for (const Instance& each : up) steady.insert(each.service);
-  choice.listed = std::move(up);
-  for (Instance& each : flapping) {
-    if (by_service ? !steady.contains(each.service) : steady.empty())
-      choice.listed.push_back(std::move(each));
+    record.may_stay = record.is_up ? !groups_stable.contains(group_of(key))
+                                   : may_stay && !groups_up.contains(group_of(key));
+    if (record.may_stay) choice.listed.push_back(record.instance);
   }
   return choice;
 }
