@@ -24,6 +24,9 @@ constexpr Duration kCommandLimit = Duration::Seconds(30);
 constexpr Duration kShortestPause = Duration::Millis(200);
 constexpr Duration kPauseAfterFailure = Duration::Seconds(1);  // doubles each time
 constexpr Duration kLongestPause = Duration::Seconds(60);
+// Any user can lock a directory, so a lock must not stop a feed indefinitely.
+constexpr Duration kLockTimeout = Duration::Seconds(3);
+constexpr Duration kLockPause = Duration::Millis(10);
 
 Duration CommandLimit(const FeedOptions& options) {
   return options.exec_timeout.value_or(kCommandLimit);
@@ -142,7 +145,7 @@ Result<bool> Delivery::Write() {
     context_.output.Data(text_);
     return true;
   }
-  Result<bool> changed = UpdateFile();
+  Result<bool> changed = options_.kind == "hosts" ? UpdateSharedFile() : UpdateFile();
   if (changed.ok() && *changed) {
     const auto listed = std::ranges::count(instances_, false, &Instance::is_draining);
     const size_t up = static_cast<size_t>(listed) - held_;
@@ -155,6 +158,27 @@ Result<bool> Delivery::Write() {
     context_.output.Talk(TerminalSafe(options_.to) + ": " + line);
   }
   return changed;
+}
+
+Result<bool> Delivery::UpdateSharedFile() {
+  if (const auto old = ReadTarget(options_.to); !old.ok()) {
+    return old.failure();
+  } else if (*old && WithHostsBlock(**old, options_.service, text_) == *old) {
+    written_ = text_;
+    return false;
+  }
+  // A feed holds the lock while its --check runs.
+  const Duration limit = options_.check.empty() ? kLockTimeout : CommandLimit(options_);
+  const TimePoint until = context_.clock.Now() + limit;
+  while (context_.clock.Now() < until) {
+    if (const TargetLock lock(options_.to); !lock.is_busy()) return UpdateFile();
+    if (context_.clock.Now() >= context_.deadline) return StoppedAfter(context_.timeout);
+    context_.clock.Pause(kLockPause);
+  }
+  context_.output.Talk("warning: another process has locked " + TerminalSafe(options_.to) +
+                       " or its directory for " + FormatSpan(limit) +
+                       "; the feed writes the file without the lock");
+  return UpdateFile();
 }
 
 Result<bool> Delivery::UpdateFile() {

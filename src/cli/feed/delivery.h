@@ -56,9 +56,10 @@ class Delivery {
   Duration patience() const;
 
  private:
-  // Both return whether the content was another one.
+  // These return whether the content was another one.
   Result<bool> Write();
-  Result<bool> UpdateFile();  // looks at the file, and gives it the list unless it has it
+  Result<bool> UpdateFile();        // looks at the file, and gives it the list unless it has it
+  Result<bool> UpdateSharedFile();  // the same, in turn with other feeds
   Result<std::string> ContentFor(const std::string& old) const;
   std::optional<Failure> Check(const std::string& path, const std::string& content);
   // Keeps a copy of content that is about to get lost.

@@ -1,6 +1,7 @@
 #include "src/cli/feed/target_file.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -149,6 +150,21 @@ Result<std::optional<std::string>> ReadTarget(const std::string& path) {
     if (text.size() > kTargetBytesMax) return TooLargeFile(path, text.size());
   }
   return std::optional<std::string>(std::move(text));
+}
+
+TargetLock::TargetLock(const std::string& path) {
+  const std::filesystem::path target = TargetOf(path);
+  for (const std::filesystem::path& each : {target.parent_path(), target}) {
+    const int fd = open(each.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) continue;
+    descriptors_.push_back(fd);
+    is_busy_ = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    if (is_busy_) return;
+  }
+}
+
+TargetLock::~TargetLock() {
+  for (const int fd : descriptors_) close(fd);
 }
 
 std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& replacement) {

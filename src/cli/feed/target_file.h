@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "src/cli/common/failure.h"
 
@@ -15,6 +16,24 @@ inline constexpr size_t kTargetBytesMax = size_t{256} << 20;
 
 // The content of a file that may be replaced. Unset: it does not exist.
 Result<std::optional<std::string>> ReadTarget(const std::string& path);
+
+// An advisory lock for the feeds that share a file. It covers the directory, because the file can
+// be missing or get replaced, and also the file, because containers can mount it by itself.
+class TargetLock {
+ public:
+  // Does not wait. Skips what cannot be opened, or does not support locks.
+  explicit TargetLock(const std::string& path);
+  ~TargetLock();
+  TargetLock(const TargetLock&) = delete;
+  TargetLock& operator=(const TargetLock&) = delete;
+
+  // Whether another process has the lock.
+  bool is_busy() const { return is_busy_; }
+
+ private:
+  std::vector<int> descriptors_;
+  bool is_busy_ = false;
+};
 
 struct Replacement {
   std::string_view text;
