@@ -1,8 +1,11 @@
 #include "src/cli/feed/delivery.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "src/api/client/client.h"
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
@@ -102,6 +105,21 @@ void Delivery::Take(std::string text, std::vector<Instance> instances, size_t he
   text_ = std::move(text);
   instances_ = std::move(instances);
   held_ = held;
+}
+
+bool Delivery::MayReplaceList() const {
+  std::error_code error;
+  if (options_.to.empty() || options_.to == "-") return true;
+  if (std::filesystem::exists(options_.haproxy_socket, error)) return true;
+  const Result<std::optional<std::string>> old = ReadTarget(options_.to);
+  if (!old.ok()) return true;
+  if (!*old || (*old)->empty()) return false;
+  if (options_.kind != "hosts" || HasHeadOfFeed(**old)) return true;
+  const std::string mark = MarkOfBlock("BEGIN", options_.service);
+  for (const absl::string_view line : absl::StrSplit(**old, '\n')) {
+    if (Trim(ToStd(line)) == mark) return true;
+  }
+  return false;
 }
 
 bool Delivery::Run() {

@@ -50,6 +50,8 @@ class Delivery {
   // `text` is for the file, `instances` for HAProxy. `held` of them are no longer up, but are
   // listed because all instances are flapping.
   void Take(std::string text, std::vector<Instance> instances, size_t held);
+  // Whether the destination may already have a list, from whatever source.
+  bool MayReplaceList() const;
   // Does what is due. True if nothing is left to do.
   bool Run();
   // Run() must be called again after this time, even without a new list.
