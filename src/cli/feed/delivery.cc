@@ -86,23 +86,29 @@ Delivery::Delivery(Context& context, const FeedOptions& options, IsOwn is_own)
       command_problem_(context.output, Meanwhile(options)) {
   // --once writes the file with which HAProxy starts.
   if (!options.haproxy_socket.empty() && !options.once) {
-    haproxy_.emplace(options.haproxy_socket, &context.output);
-    if (options.to.empty() || options.to == "-") return;
-    // Write() reports a file that cannot be read.
-    if (const auto old = ReadTarget(options.to); old.ok() && *old) haproxy_->Inherit(**old);
+    haproxy_.emplace(options.haproxy_socket, &context.output, &numbers_);
   } else {
     // An earlier feed can have been killed after it wrote the file, and before it ran the command.
     WantCommand();
   }
+  if (options.kind != "haproxy" || options.to.empty() || options.to == "-") return;
+  const auto old = ReadTarget(options.to);
+  if (!old.ok() || !*old) return;  // Write() reports a file that cannot be read
+  if (haproxy_) haproxy_->Inherit(**old);
+  for (auto& [name, backend] : ReadHaproxyBackends(**old))
+    numbers_[name] = std::move(backend.numbers);
+}
+
+void Delivery::SetText(std::string text) {
+  if (has_list_ && text == text_) return;
+  is_new_ = true;
+  next_look_ = context_.clock.Now();
+  text_ = std::move(text);
 }
 
 void Delivery::Take(std::string text, std::vector<Instance> instances, size_t held) {
-  if (!has_list_ || text != text_) {
-    is_new_ = true;
-    next_look_ = context_.clock.Now();
-  }
+  if (options_.kind != "haproxy") SetText(std::move(text));
   has_list_ = true;
-  text_ = std::move(text);
   instances_ = std::move(instances);
   held_ = held;
 }
@@ -127,6 +133,10 @@ bool Delivery::Run() {
   const bool is_file = !options_.to.empty() && options_.to != "-";
   const std::optional<Failure> failure =
       haproxy_ ? haproxy_->UpdateAll(options_.service, instances_) : std::nullopt;
+  if (options_.kind == "haproxy") {
+    SetText(
+        HaproxyBackends(options_.service, instances_, !options_.haproxy_socket.empty(), &numbers_));
+  }
   const bool needs_new_slots = is_file && failure && haproxy_->lacks_slots();
   const bool has_haproxy_all = haproxy_ && !needs_new_slots && haproxy_problem_.Note(failure);
   if (context_.clock.Now() >= next_look_) {

@@ -47,8 +47,8 @@ class Delivery {
 
   Delivery(Context& context, const FeedOptions& options, IsOwn is_own);
 
-  // `text` is for the file, `instances` for HAProxy. `held` of them are no longer up, but are
-  // listed because all instances are flapping.
+  // `text` is for the file, except that HAProxy's is made from `instances`. `held` of them are no
+  // longer up, but are listed because all instances are flapping.
   void Take(std::string text, std::vector<Instance> instances, size_t held);
   // Whether the destination may already have a list, from whatever source.
   bool MayReplaceList() const;
@@ -58,6 +58,7 @@ class Delivery {
   Duration patience() const;
 
  private:
+  void SetText(std::string text);
   // These return whether the content was another one.
   Result<bool> Write();
   Result<bool> UpdateFile();        // looks at the file, and gives it the list unless it has it
@@ -85,6 +86,7 @@ class Delivery {
   TimePoint next_look_;                 // at the file
   std::optional<std::string> written_;  // the last list that the file was seen to have
   std::optional<std::string> rescued_;  // the last content of which there is a copy
+  NumbersByBackend numbers_;
   std::optional<HaproxySocket> haproxy_;
   bool wants_command_ = false;
   TimePoint last_run_;  // of the command

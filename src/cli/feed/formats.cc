@@ -7,6 +7,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "src/api/schema/services.h"
@@ -18,7 +20,6 @@ namespace {
 
 constexpr char kHead[] = "# Written by 'muster feed', which overwrites changes.\n";
 constexpr char kDrainingMark[] = "  # draining ";
-constexpr size_t kSpareSlotsMin = 8;
 
 std::string WeightText(const char* word, const Instance& instance) {
   return instance.weight == 0 ? "" : word + std::to_string(instance.weight);
@@ -32,6 +33,61 @@ std::string HaproxyName(const Instance& instance, std::set<std::string>* taken) 
   std::replace(name.begin(), name.end(), '~', '_');
   if (!taken->insert(name).second) name += ":" + instance.member_id;
   return name;
+}
+
+std::string ServerLine(const std::string& name, const Instance& instance) {
+  return "  server " + name + " " + instance.address.ToString() + WeightText(" weight ", instance);
+}
+
+// HAProxy numbers servers by their position, so spare slots fill the gaps.
+std::string SlotLines(const std::string& service, const std::vector<const Instance*>& up,
+                      const ServerNumbers& numbers) {
+  std::map<size_t, const Instance*> slots;
+  for (const Instance* each : up) slots[numbers.Of(each->address)] = each;
+  std::string text;
+  size_t next = 1;
+  const auto fill_before = [&](size_t end) {
+    if (next >= end) return;
+    absl::StrAppend(&text, "  server-template ", service, " ", next, "-", end - 1,
+                    " 0.0.0.0:80 disabled\n");
+  };
+  for (const auto& [number, instance] : slots) {
+    fill_before(number);
+    text += ServerLine(service + std::to_string(number), *instance) + "\n";
+    next = number + 1;
+  }
+  fill_before(std::max(numbers.highest(), ServerNumbers::SlotsFor(up.size())) + 1);
+  return text;
+}
+
+// A server has an `id` only if its number differs from its position.
+std::string NamedServerLines(const std::vector<const Instance*>& up, const ServerNumbers& numbers) {
+  std::set<std::string> names;
+  std::map<size_t, std::string> lines;
+  std::string duplicates;  // of an address
+  for (const Instance* each : up) {
+    const std::string line = ServerLine(HaproxyName(*each, &names), *each);
+    if (!lines.emplace(numbers.Of(each->address), line).second) duplicates += line + "\n";
+  }
+  std::string text;
+  size_t position = 0;
+  for (const auto& [number, line] : lines) {
+    text += line + (number == ++position ? "" : " id " + std::to_string(number)) + "\n";
+  }
+  return text + duplicates;
+}
+
+// Reads a line of SlotLines() or NamedServerLines(), and ignores all others.
+void ReadServerNumber(const std::string& backend, absl::string_view line, ServerNumbers* numbers) {
+  const std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
+  if (words.size() < 3 || words[0] != "server") return;
+  const absl::StatusOr<Address> address = Address::Parse(words[2]);
+  if (!address.ok() || numbers->Of(*address) != 0) return;
+  const bool has_id = words[words.size() - 2] == "id";
+  size_t number = 0;
+  if (!absl::SimpleAtoi(has_id ? words.back() : absl::StripPrefix(words[1], backend), &number))
+    number = numbers->highest() + 1;
+  numbers->Set(*address, number);
 }
 
 }  // namespace
@@ -69,34 +125,32 @@ std::string NginxServers(const std::vector<Instance>& instances) {
 }
 
 std::string HaproxyBackend(const std::string& service, const std::vector<Instance>& instances,
-                           bool has_slots) {
+                           bool has_slots, ServerNumbers* numbers) {
   std::string text = kHead + ("backend " + service) + "\n";
   std::string draining;
-  size_t count = 0;
-  std::set<std::string> names;
+  ServerNumbers fresh;
+  if (numbers == nullptr) numbers = &fresh;
+  std::vector<const Instance*> up;
+  std::vector<Address> present;
   for (const Instance& each : instances) {
+    present.push_back(each.address);
     if (each.is_draining) {
       draining += kDrainingMark + each.address.ToString() + WeightText(" weight ", each) + "\n";
-      continue;
+    } else {
+      up.push_back(&each);
     }
-    ++count;
-    text += "  server " +
-            (has_slots ? service + std::to_string(count) : HaproxyName(each, &names)) + " " +
-            each.address.ToString() + WeightText(" weight ", each) + "\n";
   }
-  if (has_slots) {
-    text += "  server-template " + service + " " + std::to_string(count + 1) + "-" +
-            std::to_string(count + std::max(count, kSpareSlotsMin)) + " 0.0.0.0:80 disabled\n";
-  }
+  numbers->Assign(present);
+  text += has_slots ? SlotLines(service, up, *numbers) : NamedServerLines(up, *numbers);
   return text + draining;
 }
 
 std::string HaproxyBackends(const std::string& services, const std::vector<Instance>& instances,
-                            bool has_slots) {
+                            bool has_slots, NumbersByBackend* numbers) {
   std::string text = kHead;
   const size_t head = text.size();
   for (const auto& [service, own] : ByBackend(services, instances)) {
-    text += HaproxyBackend(service, own, has_slots).substr(head);
+    text += HaproxyBackend(service, own, has_slots, &(*numbers)[service]).substr(head);
   }
   return text;
 }
@@ -105,10 +159,13 @@ std::map<std::string, WrittenBackend> ReadHaproxyBackends(std::string_view file)
   std::map<std::string, WrittenBackend> backends;
   if (!HasHeadOfFeed(file)) return backends;
   WrittenBackend* backend = nullptr;
+  std::string name;
   for (absl::string_view line : absl::StrSplit(ToAbsl(file), '\n')) {
     if (absl::ConsumePrefix(&line, "backend ")) {
-      backend = &backends[std::string(line)];
+      name = std::string(line);
+      backend = &backends[name];
     } else if (backend != nullptr) {
+      ReadServerNumber(name, line, &backend->numbers);
       backend->has_weights |= absl::StrContains(line, " weight ");
       if (!absl::ConsumePrefix(&line, kDrainingMark)) continue;
       const auto address = Address::Parse(std::string(line.substr(0, line.find(' '))));

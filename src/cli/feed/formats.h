@@ -12,6 +12,7 @@
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
 #include "src/base/address.h"
+#include "src/cli/feed/server_numbers.h"
 
 namespace muster::cli {
 
@@ -44,15 +45,17 @@ std::string NginxServers(const std::vector<Instance>& instances);
 // A whole backend with the name of the service. With `has_slots`, its servers have neutral names,
 // and there are spare ones, so that a running HAProxy can take other instances without a reload.
 // A draining instance becomes a comment, for ReadHaproxyBackends().
+// The servers keep their `numbers`, to which new ones are added.
 std::string HaproxyBackend(const std::string& service, const std::vector<Instance>& instances,
-                           bool has_slots);
+                           bool has_slots, ServerNumbers* numbers = nullptr);
 // The same for each of `services`, which has commas between them.
 std::string HaproxyBackends(const std::string& services, const std::vector<Instance>& instances,
-                            bool has_slots);
+                            bool has_slots, NumbersByBackend* numbers);
 // What the feed that wrote a file has set in the running HAProxy.
 struct WrittenBackend {
   std::set<Address> draining;
   bool has_weights = false;
+  ServerNumbers numbers;
 };
 // By the name of the backend. Empty if no feed wrote this file.
 std::map<std::string, WrittenBackend> ReadHaproxyBackends(std::string_view file);

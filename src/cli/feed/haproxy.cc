@@ -38,6 +38,37 @@ bool IsSlot(const std::string& backend, const std::string& name) {
          name.find_first_not_of("0123456789", backend.size()) == name.npos;
 }
 
+size_t NumberOfSlot(const std::string& backend, const HaproxyServer& slot) {
+  return static_cast<size_t>(Number(slot.name.substr(backend.size())));
+}
+
+// Removes a slot from `unused` for each address, as long as there is one. An address gets its
+// former slot. Others get slots in maintenance first, and preferably those that nobody has had.
+std::map<Address, const HaproxyServer*> TakeSlots(const std::string& backend,
+                                                  const std::map<Address, const Instance*>& missing,
+                                                  const ServerNumbers& former,
+                                                  std::vector<const HaproxyServer*>* unused) {
+  std::map<size_t, Address> returning;
+  for (const auto& [address, instance] : missing) {
+    if (former.Of(address) != 0) returning[former.Of(address)] = address;
+  }
+  std::map<Address, const HaproxyServer*> taken;
+  std::erase_if(*unused, [&](const HaproxyServer* slot) {
+    const auto owner = returning.find(NumberOfSlot(backend, *slot));
+    return owner != returning.end() && taken.emplace(owner->second, slot).second;
+  });
+  std::ranges::stable_sort(*unused, {}, [&](const HaproxyServer* slot) {
+    return std::pair(slot->state != State::kMaintenance,
+                     former.IsTaken(NumberOfSlot(backend, *slot)));
+  });
+  auto next = unused->begin();
+  for (const auto& [address, instance] : missing) {
+    if (next != unused->end() && taken.emplace(address, *next).second) ++next;
+  }
+  unused->erase(unused->begin(), next);
+  return taken;
+}
+
 const char* WordOf(State state) {
   if (state == State::kReady) return "ready";
   return state == State::kDrain ? "drain" : "maint";
@@ -136,7 +167,8 @@ std::vector<HaproxyServer> OperatorHolds::Mark(std::vector<HaproxyServer>* slots
 }
 
 HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServer>& slots,
-                      const std::vector<Instance>& instances, bool sets_weights) {
+                      const std::vector<Instance>& instances, bool sets_weights,
+                      const ServerNumbers& former) {
   HaproxyPlan plan;
   std::map<const HaproxyServer*, int64_t> weights;
   const auto set = [&](const HaproxyServer& slot, const std::string& what) {
@@ -151,6 +183,7 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
   std::vector<const HaproxyServer*> unused;
   for (const HaproxyServer& slot : slots) {
     const auto it = missing.find(slot.address);
+    if (it != missing.end()) plan.numbers[slot.address] = NumberOfSlot(backend, slot);
     if (slot.is_held) {
       if (it != missing.end()) missing.erase(it);
       continue;
@@ -164,27 +197,20 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
     missing.erase(it);
   }
 
-  // New instances come before the old ones go, so that there is always a server. The slots in
-  // maintenance are filled first.
-  std::stable_partition(unused.begin(), unused.end(), [](const HaproxyServer* slot) {
-    return slot->state == State::kMaintenance;
-  });
-  size_t filled = 0;
-  for (const auto& [address, instance] : missing) {
-    if (instance->is_draining) continue;  // it gets no requests anyway
-    if (filled == unused.size()) {
-      ++plan.homeless;
-      continue;
-    }
-    const HaproxyServer& slot = *unused[filled++];
-    set(slot, "addr " + address.IpToString() + " port " + std::to_string(address.port()));
-    set_state(slot, State::kReady);
-    weights[&slot] = instance->weight;
+  // A draining instance gets no requests anyway.
+  std::erase_if(missing, [](const auto& each) { return each.second->is_draining; });
+  const auto taken = TakeSlots(backend, missing, former, &unused);
+  plan.homeless = missing.size() - taken.size();
+  // New instances come before the old ones go, so that there is always a server.
+  for (const auto& [address, slot] : taken) {
+    set(*slot, "addr " + address.IpToString() + " port " + std::to_string(address.port()));
+    set_state(*slot, State::kReady);
+    weights[slot] = missing.at(address)->weight;
+    plan.numbers[address] = NumberOfSlot(backend, *slot);
   }
-  for (; filled < unused.size(); ++filled) {
-    const HaproxyServer& slot = *unused[filled];
-    set_state(slot, State::kMaintenance);
-    if (!slot.is_free()) set(slot, "addr 0.0.0.0 port " + std::to_string(slot.address.port()));
+  for (const HaproxyServer* slot : unused) {
+    set_state(*slot, State::kMaintenance);
+    if (!slot->is_free()) set(*slot, "addr 0.0.0.0 port " + std::to_string(slot->address.port()));
   }
   // They come last, because some ways to balance refuse them.
   for (const HaproxyServer& slot : slots) {
@@ -283,7 +309,10 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   if (std::ranges::any_of(instances, [](const Instance& each) { return each.weight != 0; })) {
     weighted_.insert(backend);
   }
-  const HaproxyPlan plan = PlanSlots(backend, slots, instances, weighted_.contains(backend));
+  ServerNumbers& numbers = (*numbers_)[backend];
+  const HaproxyPlan plan =
+      PlanSlots(backend, slots, instances, weighted_.contains(backend), numbers);
+  for (const auto& [address, number] : plan.numbers) numbers.Set(address, number);
   for (const std::string& command : plan.commands) {
     const Result<std::string> answer = Ask(command);
     if (answer.ok() && IsDone(Trim(*answer))) continue;

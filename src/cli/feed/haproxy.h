@@ -54,16 +54,21 @@ class OperatorHolds {
 // The commands that bring the slots in step with the instances.
 struct HaproxyPlan {
   std::vector<std::string> commands;
-  size_t homeless = 0;  // instances without a slot
+  std::map<Address, size_t> numbers;  // of the instances' slots, after the commands
+  size_t homeless = 0;                // instances without a slot
 };
-// Without `sets_weights`, they are left to the operator.
+// Without `sets_weights`, they are left to the operator. An instance that returns gets its
+// `former` slot if that is free.
 HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServer>& slots,
-                      const std::vector<Instance>& instances, bool sets_weights = false);
+                      const std::vector<Instance>& instances, bool sets_weights = false,
+                      const ServerNumbers& former = {});
 
 // A running HAProxy, through the unix socket of its runtime API ("stats socket").
 class HaproxySocket {
  public:
-  HaproxySocket(std::string path, Output* output) : path_(std::move(path)), output_(output) {}
+  // Each update records the instances' slots in `numbers`.
+  HaproxySocket(std::string path, Output* output, NumbersByBackend* numbers)
+      : path_(std::move(path)), output_(output), numbers_(numbers) {}
 
   // Takes over the drains and weights of the feed that wrote this file.
   void Inherit(std::string_view file);
@@ -83,6 +88,7 @@ class HaproxySocket {
  private:
   std::string path_;
   Output* output_;
+  NumbersByBackend* numbers_;
   bool lacks_slots_ = false;
   std::map<std::string, OperatorHolds> holds_;  // by backend
   std::set<std::string> weighted_;              // backends that have had an instance with a weight
