@@ -131,15 +131,31 @@ class ServersTest(RackTest):
         self.rack.hosts[1].spawn(sys.executable, agents.WEB_SERVER, "10.22.0.22:8080")
         balancer.gets(1, 22)
 
-    def test_a_feed_reports_a_drained_instance_that_it_keeps_while_all_are_flapping(self) -> None:
+    def test_drains_do_not_count_as_flapping(self) -> None:
         balancer = Balancer(self.rack, 2)
-        first, second = self.rack.hosts
-        for line, listed in [("", [2]), ("--end", [1, 2])] * 2 + [("", [2])]:
-            first.succeeds(f"maintenance web:8080 {line}")
+        for flag, listed in [("", [2]), ("--end", [1, 2])] * 4:
+            balancer.host.succeeds(f"maintenance web:8080 {flag}")
             until(balancer.fed, listed)
-        first.succeeds("maintenance web:8080 --end")
-        for line, listed in [("", [1]), ("--end", [2])] * 2:
-            second.succeeds(f"maintenance web:8080 {line}")
-            until(balancer.fed, listed)
-        second.succeeds("maintenance web:8080")
-        until(lambda: "1 instance is up; because all are flapping, the list keeps" in first.log())
+        assert "is flapping" not in balancer.host.log()
+
+    @with_tolerance()
+    def test_a_lighter_canary_is_no_substitute(self):
+        balancer = Balancer(self.rack, 2)
+        main = self.rack.hosts[1]
+        main.ask("PUT", "/v1/services/web:8080", {"weight": 99})
+        until(lambda: "weight=99" in read(balancer.file))
+        main.kill()
+        until(lambda: "still accept connections (1)" in balancer.host.log())
+        balancer.host.succeeds("restart")
+        stays(balancer.fed, [1, 2], seconds=7)
+
+    @with_tolerance()
+    def test_a_replica_that_is_promoted_before_the_detection_displaces_the_primary(self):
+        balancer = Balancer(self.rack, 2)
+        replica, primary = self.rack.hosts
+        role = {"tags": {"role": "primary"}, "weight": 5}
+        primary.ask("PUT", "/v1/services/web:8080", role)
+        until(lambda: "weight=5" in read(balancer.file))
+        primary.kill()
+        replica.ask("PUT", "/v1/services/web:8080", role)
+        balancer.gets(1)

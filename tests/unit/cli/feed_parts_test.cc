@@ -204,6 +204,30 @@ TEST(HaproxySlotsTest, TakesTheServerOfAnOldInstanceIfNoOtherIsFree) {
       PlanSlots("web", one, {At("10.0.0.1:80"), At("10.0.0.2:80", "n2", true)}).commands.empty());
 }
 
+TEST(HaproxySlotsTest, AnInstanceThatReturnsGetsItsSlotAgain) {
+  const Instance a = At("10.0.0.1:80"), b = At("10.0.0.2:80"), c = At("10.0.0.3:80");
+  ServerNumbers former;
+  former.Assign({c.address, b.address});
+  const std::vector<HaproxyServer> slots = {{"web1", {}}, {"web2", {}}, {"web3", {}}};
+  EXPECT_EQ(PlanSlots("web", slots, {a, b}, false, former).numbers,
+            (std::map<Address, size_t>{{a.address, 3}, {b.address, 2}}));
+}
+
+TEST(HaproxySlotsTest, NumbersSurviveInTheFileAndDoNotGrowForever) {
+  for (const bool has_slots : {false, true}) {
+    ServerNumbers numbers;
+    numbers.Assign({kTwo[1].address});
+    for (int port = 1; port < 30; ++port) {
+      const Instance other = At("10.0.0.1:" + std::to_string(port));
+      const std::string file = HaproxyBackend("web", {other, kTwo[1]}, has_slots, &numbers);
+      const ServerNumbers read = ReadHaproxyBackends(file)["web"].numbers;
+      EXPECT_EQ(read.Of(kTwo[1].address), 1u) << file;
+      EXPECT_EQ(read.Of(other.address), numbers.Of(other.address)) << file;
+    }
+    EXPECT_EQ(numbers.highest(), 10u);
+  }
+}
+
 // One slot, as a feed sees it again and again.
 class OperatorHoldsTest : public testing::Test {
  protected:
@@ -291,6 +315,24 @@ TEST_F(FlapFilterTest, IfAllFlapAllStayUntilTheyAreGone) {
   EXPECT_EQ(listed_, 2u);
   Pass(10, {});
   EXPECT_EQ(listed_, 0u);
+}
+
+TEST_F(FlapFilterTest, DrainsDoNotCount) {
+  for (int i = 0; i < 10; ++i) {
+    Pass(1, kTwo);
+    EXPECT_EQ(listed_, 2u);
+    Pass(1, {At("10.0.0.1:80", "n1", true), kTwo[1]});
+    EXPECT_EQ(listed_, 1u);
+    Pass(1, {kTwo[1]});
+  }
+}
+
+TEST_F(FlapFilterTest, NoStoppedInstanceIsListedWhileAnotherIsUp) {
+  Flap(5, {}, kTwo);
+  for (const Instance& each : kTwo) {
+    EXPECT_EQ(NginxServers(filter_.Choose(now_, {each}).listed), NginxServers({each}));
+    EXPECT_EQ(NginxServers(filter_.Choose(now_, {}).listed), NginxServers({each}));
+  }
 }
 
 TEST_F(FlapFilterTest, RestartsNowAndThenAreNoFlapping) {

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "src/cli/feed/target_file.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/fake_agent.h"
 #include "tests/unit/cli/fake_haproxy.h"
@@ -63,7 +64,7 @@ TEST_F(FeedTest, FollowsTheService) {
   Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
-  const std::string path = "GET /v1/services?name=web&status=up&tag=zone%3Da%7Cb";
+  const std::string path = "GET /v1/services?name=web&status=up%2Cdraining&tag=zone%3Da%7Cb";
   ASSERT_EQ(agent_.requests().size(), 9u) << "it looks at its file every 5 s";
   EXPECT_EQ(agent_.requests()[0], path);
   EXPECT_EQ(agent_.requests()[1], path + "&wait=5000ms&index=7");
@@ -102,7 +103,7 @@ TEST_F(FeedTest, KeepsTheLastListWhileTheAgentIsAwayOrCutOff) {
       << err_;
   EXPECT_EQ(CountOf(err_, "no instance of 'web' is up; the previous"), 1u) << err_;
   EXPECT_EQ(CountOf(err_, "problem resolved: no instance of 'web' is up"), 1u) << err_;
-  EXPECT_EQ(agent_.requests()[13], "GET /v1/services?name=web&status=up")
+  EXPECT_EQ(agent_.requests()[13], "GET /v1/services?name=web&status=up%2Cdraining")
       << "a new agent counts anew";
 }
 
@@ -113,8 +114,40 @@ TEST_F(FeedTest, UsesTheServersThatTheAgentKeepsInSpiteOfAWarning) {
   feed_.allow_empty = true;
   Say(keeping(ServicesJson(8, {InstanceAt("10.0.0.1:80")}, "cut off"), InstanceAt("10.0.0.2:80")));
   Say(keeping(ServicesJson(9, {}, "cut off"), ""));
+  Say(keeping(ServicesJson(10, {InstanceAt("10.0.0.1:80", "draining")}, "cut off"), ""));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), (Strings{"10.0.0.1:80;", "10.0.0.2:80;"})) << "a doubt never empties it";
+}
+
+TEST_F(FeedTest, AnIncompleteListIsUsedOnlyWhereThereIsNone) {
+  api::StatusAnswer status;
+  status.state = "degraded";
+  agent_.On("GET /v1/status", api::DumpJson(api::ToJson(status)));
+  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}, "no peer responds"));
+  feed_.once = true;
+  for (const char* kind : {"nginx", "hosts"}) {
+    feed_.kind = kind;
+    EXPECT_EQ(Feed(), ExitCode::kOk) << err_;
+    EXPECT_TRUE(HasPart(err_, "no peer responds"));
+    EXPECT_TRUE(HasPart(File(), "10.0.0.1"));
+    EXPECT_EQ(Feed(), ExitCode::kError);
+    folder_.Write("web", "127.0.0.1 localhost\n");
+  }
+}
+
+TEST_F(FeedTest, AHostsFileIsLockedButAStuckLockDoesNotStopTheFeed) {
+  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
+  Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
+  feed_.kind = "hosts";
+  feed_.check = "check";
+  feed_.once = true;
+  process_.on_run = [this](const ShellCommand&) { EXPECT_TRUE(TargetLock(feed_.to).is_busy()); };
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  const TargetLock lock(feed_.to);
+  EXPECT_FALSE(lock.is_busy());
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  EXPECT_TRUE(HasPart(err_, "without the lock"));
+  EXPECT_TRUE(HasPart(File(), "10.0.0.2"));
 }
 
 TEST_F(FeedTest, CanWriteAnEmptyList) {
@@ -371,7 +404,8 @@ TEST_F(HaproxyFeedTest, ARunningHaproxyNeedsNoReload) {
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(haproxy.Servers(), (Strings{"10.0.0.1:80 drain", "10.0.0.2:80 ready", "maint"}));
   EXPECT_EQ(process_.runs, Strings());
-  EXPECT_NE(File().find("\nbackend web\n  server web1 10.0.0.2:80\n  server-template web 2-9 "),
+  EXPECT_NE(File().find("\nbackend web\n  server-template web 1-1 0.0.0.0:80 disabled\n"
+                        "  server web2 10.0.0.2:80\n  server-template web 3-9 "),
             std::string::npos)
       << File();
 }
