@@ -304,16 +304,13 @@ LongPoll::LongPoll(Context& context, std::string path, Duration limit, Duration 
       longest_wait_(longest_wait) {}
 
 Result<api::Response> LongPoll::Next() {
+  // While a list has a warning, the agent responds early. That must not become a busy loop.
+  constexpr Duration kRetryInterval = Duration::Millis(100);
+  const Duration pause = std::min(asked_at_ + kRetryInterval, deadline_) - context_.clock.Now();
+  if (stuck_ && pause > Duration::Zero()) context_.clock.Pause(pause);
   const Duration left = deadline_ - context_.clock.Now();
   if (left < Duration::Millis(1)) {
     return Failure{errors::kTimedOut, "timed out after " + FormatSpan(deadline_ - start_), "", ""};
-  }
-  if (stuck_) {
-    // More requests would come without a pause.
-    return Failure{errors::kStrangeAnswer,
-                   "the agent at " + context_.transport.url() + " does not wait for changes",
-                   "it responded immediately, although nothing had changed",
-                   "check that --agent is a Muster agent of the same version ('muster --version')"};
   }
   asked_at_ = context_.clock.Now();
   if (!version_) {

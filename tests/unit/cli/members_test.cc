@@ -337,12 +337,13 @@ TEST_F(WatchTest, ExcludesExpect) {
   EXPECT_TRUE(agent_.requests().empty());
 }
 
-TEST_F(WatchTest, AnAgentThatDoesNotWaitIsNotAskedWithoutEnd) {
+TEST_F(WatchTest, PausesAfterAnEarlyResponseAndContinues) {
   agent_.On("GET /v1/members?name=x", MembersJson(5, ThreeMembers()));
-  agent_.On("GET /v1/members?name=x&wait=30000ms&index=5", MembersJson(5, ThreeMembers()));
-  EXPECT_EQ(Run("members --watch x"), ExitCode::kError);
-  EXPECT_EQ(agent_.requests().size(), 2u);
-  EXPECT_TRUE(HasPart(err_, "does not wait"));
+  for (const std::string wait : {"300ms", "200ms", "100ms"}) {
+    agent_.On("GET /v1/members?name=x&wait=" + wait + "&index=5", MembersJson(5, ThreeMembers()));
+  }
+  EXPECT_EQ(Run("members --watch x --timeout=300ms"), ExitCode::kTimedOut);
+  EXPECT_EQ(agent_.requests().size(), 4u);
 }
 
 // ---- the screen of --watch ----
