@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
@@ -15,6 +16,12 @@
 
 namespace muster::cli {
 namespace {
+
+struct WaitOptions {
+  std::string condition;
+  std::string member;             // name, host id or address; empty: all
+  std::vector<std::string> tags;  // --tag k=regex; all must match
+};
 
 struct Condition {
   enum class Kind { kCount, kService, kMember, kAgree };
@@ -100,8 +107,9 @@ WaitState FindCount(const Condition& condition, const Members& members) {
   return finding;
 }
 
-// `services`: those with the name, and with the status up.
-WaitState FindService(const Condition& condition, const api::ServicesAnswer& services) {
+// `services`: those that match the name and the filters, and are up.
+WaitState FindService(const Condition& condition, const WaitOptions& options,
+                      const api::ServicesAnswer& services) {
   WaitState finding;
   for (const api::ServiceAnswer& service : services.services) {
     finding.about.push_back({service.member.name, service.json});
@@ -109,6 +117,8 @@ WaitState FindService(const Condition& condition, const api::ServicesAnswer& ser
   const auto count = static_cast<int64_t>(finding.about.size());
   finding.met = Holds(condition.comparison, count, condition.count);
   finding.fact = "'" + condition.name + "' has " + Counted(count, "instance") + " up";
+  if (!options.member.empty()) finding.fact += " on " + options.member;
+  if (!options.tags.empty()) finding.fact += " with " + absl::StrJoin(options.tags, " and ");
   return finding;
 }
 
@@ -185,10 +195,12 @@ Failure TimedOut(const Context& context, const std::string& text, const std::str
 // Asks for `path` at each change, until `find` says that the condition holds.
 template <typename T>
 Outcome WaitFor(Context& context, TimePoint start, const std::string& text, const std::string& path,
-                const std::function<Result<WaitState>(const T& answer)>& find) {
+                const std::function<Result<WaitState>(const T& answer)>& find,
+                std::optional<Duration> longest_wait = std::nullopt) {
   const std::string list = path.starts_with(kServicesPath) ? "services" : "members";
   WaitState last;
   LongPoll poll(context, path, TimeLeft(context, start));
+  if (longest_wait) poll.set_longest_wait(*longest_wait);
   const auto answer = poll.Until<T>(
       [&](const T& now) -> Result<std::string> {
         Result<WaitState> finding = find(now);
@@ -205,6 +217,40 @@ Outcome WaitFor(Context& context, TimePoint start, const std::string& text, cons
   return ExitCode::kOk;
 }
 
+Outcome WaitForInstances(Context& context, TimePoint start, const Condition& condition,
+                         const WaitOptions& options) {
+  const auto member = ResolveMember(context, options.member,
+                                    "muster wait --for '" + options.condition + "' --member ");
+  if (!member.ok()) return member.failure();
+  const std::string path = WithQuery(
+      kServicesPath, {{"name", condition.name}, {"status", "up"}, {"member", member->key}},
+      options.tags);
+  // The agent resolves the name once per request, and a replacement host can take that name.
+  const auto longest_wait =
+      options.member.empty() ? std::nullopt : std::optional(Duration::Seconds(1));
+  return WaitFor<api::ServicesAnswer>(
+      context, start, options.condition, path,
+      [&](const api::ServicesAnswer& services) {
+        return FindService(condition, options, services);
+      },
+      longest_wait);
+}
+
+// An unknown member can still join. If the condition needs no instance, an unknown member is an
+// error, because a misspelled name would satisfy it.
+Outcome WaitForService(Context& context, TimePoint start, const Condition& condition,
+                       const WaitOptions& options) {
+  const bool needs_instance = !Holds(condition.comparison, 0, condition.count);
+  Failure timed_out = TimedOut(context, options.condition, "members");
+  do {
+    Outcome outcome = WaitForInstances(context, start, condition, options);
+    if (outcome.ok() || !needs_instance || !outcome.failure().Is(errors::kNoSuchMember))
+      return outcome;
+    timed_out.fact = outcome.failure().what;
+  } while (PauseForAgent(context, start + context.timeout));
+  return timed_out;
+}
+
 Outcome WaitForView(Context& context, TimePoint start) {
   const auto status = WaitForAgreement(context, context.timeout, context.clock.Now() - start);
   if (!status.ok()) return status.failure();
@@ -216,10 +262,17 @@ Outcome WaitForView(Context& context, TimePoint start) {
   return ExitCode::kOk;
 }
 
-std::optional<Failure> CheckWait(const std::string& text) {
-  if (ReadCondition(text)) return std::nullopt;
+std::optional<Failure> CheckWait(const WaitOptions& options) {
+  if (const std::optional<Condition> condition = ReadCondition(options.condition)) {
+    const bool has_filter = !options.member.empty() || !options.tags.empty();
+    if (!has_filter || condition->kind == Condition::Kind::kService) return std::nullopt;
+    const std::string flag = options.member.empty() ? "--tag" : "--member";
+    return Failure{errors::kBadUsage, flag + " cannot be used with '" + options.condition + "'",
+                   "it selects service instances, so it requires a service=NAME condition",
+                   "remove " + flag + ", or use a condition such as 'service=web>=1'"};
+  }
   return BadValue(
-      "--for", text,
+      "--for", options.condition,
       "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
       "failed=NAME, left=NAME, agree",
       "use quotes, because the shell treats > as a redirection: muster wait --for 'count>=3'");
@@ -245,7 +298,8 @@ std::optional<Failure> WaitForRejoin(Context& context, TimePoint start, const st
 }
 
 // Waits at one run of the agent. `is_new`: that run has begun after `start`.
-Outcome WaitAtAgent(Context& context, TimePoint start, const std::string& text, bool is_new) {
+Outcome WaitAtAgent(Context& context, TimePoint start, const WaitOptions& options, bool is_new) {
+  const std::string& text = options.condition;
   if (std::optional<Failure> failure = context.transport.Connect()) return *failure;
   const Condition condition = ReadCondition(text).value_or(Condition());
   if (is_new && NeedsWholeList(condition)) {
@@ -253,10 +307,7 @@ Outcome WaitAtAgent(Context& context, TimePoint start, const std::string& text, 
   }
   if (condition.kind == Condition::Kind::kAgree) return WaitForView(context, start);
   if (condition.kind == Condition::Kind::kService) {
-    return WaitFor<api::ServicesAnswer>(
-        context, start, text,
-        WithQuery(kServicesPath, {{"name", condition.name}, {"status", "up"}}),
-        [&](const api::ServicesAnswer& services) { return FindService(condition, services); });
+    return WaitForService(context, start, condition, options);
   }
   const bool counts = condition.kind == Condition::Kind::kCount;
   return WaitFor<Members>(context, start, text, kMembersPath, [&](const Members& members) {
@@ -264,11 +315,11 @@ Outcome WaitAtAgent(Context& context, TimePoint start, const std::string& text, 
   });
 }
 
-Outcome RunWait(Context& context, const std::string& text) {
+Outcome RunWait(Context& context, const WaitOptions& options) {
   const TimePoint start = context.clock.Now();
   bool was_gone = false;
   for (bool has_waited = false;; has_waited = true) {
-    Outcome outcome = WaitAtAgent(context, start, text, has_waited);
+    Outcome outcome = WaitAtAgent(context, start, options, has_waited);
     if (outcome.ok()) return outcome;
     Failure failure = outcome.failure();
     // An agent that starts makes its socket first, and then opens it to its group.
@@ -289,6 +340,7 @@ const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a conditio
                                R"(  muster wait --for 'count>=3' --timeout 30s
   muster wait --for alive=web-1
   muster wait --for 'service=web>=2'
+  muster wait --for 'service=web>=1' --member web-2 --tag v=2
   muster wait --for failed=web-1 --timeout 1m
   muster wait --for agree
 )",
@@ -303,6 +355,9 @@ Quote a condition that contains > or <, or the shell treats it as a redirection.
 member, you can also use its host id or address. If the condition is not met within --timeout
 (default: 10s), the exit code is 4.
 
+With --member, the command also waits for that member to join. However, if zero instances would
+meet the condition, an unknown member is an error (exit code 3).
+
 The command also waits for an agent that is not running yet, is restarting or was killed. If no
 agent responds before --timeout expires, the exit code is 5.
 
@@ -313,13 +368,19 @@ output.
 }  // namespace
 
 CommandDef WaitCommand() {
-  const auto values = std::make_shared<std::string>();
-  CommandDef command = {kWaitText,
-                        values,
-                        {{"--for", "CONDITION", "the condition to wait for, see below",
-                          values.get(), Layers::kNone, true}},
-                        RunWait,
-                        CheckWait};
+  const auto values = std::make_shared<WaitOptions>();
+  CommandDef command = {
+      kWaitText,
+      values,
+      {{"--for", "CONDITION", "the condition to wait for, see below", &values->condition,
+        Layers::kNone, true},
+       {"--member", "NAME", "count only instances on the member with this name or address",
+        &values->member},
+       {"--tag", "K=REGEX",
+        "count only instances whose tag K fully matches REGEX; if repeated, all must match",
+        &values->tags}},
+      RunWait,
+      CheckWait};
   command.waits_for_agent = true;
   return command;
 }
