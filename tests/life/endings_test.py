@@ -27,6 +27,13 @@ first=$!
 timeout 300 sleep 300 >/dev/null 2>&1 &
 echo $$ $first $! >>"$1"
 """
+# Its first run leaves a job that waits for the file `go`, and then prints more than a pipe holds.
+NOHUP = """#!/bin/sh
+[ -e "$1" ] && exit
+nohup timeout 300 sh -ec 'until [ -e "${0%/*}/go" ]; do sleep 0.2; done
+  seq 400000; seq 20000 >&2; echo done >$0.done' "$1" &
+echo $$ >>"$1"
+"""
 KINDS = ["check", "handler", "query", "join"]
 
 
@@ -70,6 +77,21 @@ class EndingsTest(RackTest):
             own, other_group, other_session = self.first_run(kind)
             until(lambda left=(own, other_group): [pid for pid in left if runs(pid)], [])
             assert runs(other_session), kind
+
+    def test_a_background_job_survives_its_output_and_a_restart(self):
+        host = self.start(NOHUP)
+        subprocess.run([*host.namespace, *host.command("join", f"exec:{self.command('cli')}")],
+                       stderr=subprocess.DEVNULL, timeout=DEADLINE, check=False)
+        kinds = [*KINDS, "cli"]
+
+        def readers():
+            pids = subprocess.check_output(["ip", "netns", "pids", host.network], text=True).split()
+            return sum(read(f"/proc/{pid}/comm") == "cat\n" for pid in pids)
+        until(readers, len(kinds) + 2)  # the query handler and the join command have two pipes
+        host.says("restart", 0)
+        write(f"{self.rack.folder}/go", "")
+        until(lambda: [kind for kind in kinds if read(f"{self.rack.folder}/{kind}.done")], kinds)
+        until(readers, 0)
 
     def test_a_time_limit_kills_the_session(self):
         self.start(HANG, limit="3s")

@@ -117,6 +117,22 @@ bool TakeOutput(const ShellCommand& command, int output) {
   return command.output->size() <= command.output_max;
 }
 
+// Closes the pipe. If a background job still holds it, a `cat` discards the job's output, which
+// would otherwise raise SIGPIPE.
+void ReleaseOutput(int output) {
+  char byte = 0;
+  if (read(output, &byte, 1) != 0 && fork() == 0) {
+    setsid();
+    fcntl(output, F_SETFL, 0);
+    dup2(output, STDIN_FILENO);
+    dup2(open("/dev/null", O_WRONLY), STDOUT_FILENO);
+    close_range(STDERR_FILENO, ~0U, 0);
+    execlp("cat", "cat", nullptr);
+    _exit(kNoShell);
+  }
+  close(output);
+}
+
 ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int output,
                     const sigset_t& awaited) {
   runtime::ProcessGroups groups(shell, session);
@@ -192,8 +208,9 @@ std::optional<int> RunShellCommand(const ShellCommand& command) {
   const pid_t session = has_terminal ? getsid(0) : shell;
   const ShellEnd end =
       shell > 0 ? AwaitShell(command, shell, session, output[0], awaited) : ShellEnd{kNoShell};
-  for (const int fd : output) {
-    if (fd >= 0) close(fd);
+  if (command.output != nullptr) {
+    close(output[1]);
+    ReleaseOutput(output[0]);
   }
   lifeline.Release();
   pthread_sigmask(SIG_SETMASK, &before, nullptr);

@@ -1,6 +1,7 @@
 #include "src/runtime/programs/program_run.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -20,6 +21,28 @@ constexpr size_t kKeptBytesMax = 500;
 
 // What Linux grants without privileges.
 constexpr size_t kPipeBytesMax = size_t{1} << 20;
+
+constexpr uint64_t kReaderStartMsMax = 10'000;
+
+bool HasWriter(int pipe) {
+  pollfd state = {pipe, POLLIN, 0};
+  return pipe >= 0 && poll(&state, 1, 0) >= 0 && (state.revents & POLLHUP) == 0;
+}
+
+// A background job gets SIGPIPE if nothing reads the pipes that it has inherited. This command
+// takes over both (`data` can be -1), and leaves a `cat` on each until its last writer is gone. The
+// job thus costs this process no descriptor or time, and can outlive it. `cat` ignores SIGTERM, so
+// that a job can still print while systemd stops it.
+Child::Order DiscardOutput(int output, int data) {
+  const std::vector<std::string> run = {
+      "/bin/sh", "-c",
+      absl::StrCat("trap '' TERM; cd /; PATH=/bin:$PATH; exec 3<&0 2>/dev/null; cat <&3 >&2 &",
+                   data >= 0 ? " cat <&1 >&2 &" : "")};
+  for (const int pipe : {output, data}) {
+    if (pipe >= 0) fcntl(pipe, F_SETFL, 0);  // `cat` needs blocking reads
+  }
+  return {run[0], run, EnvironmentOfCommand(run), {output, data, -1}};
+}
 
 }  // namespace
 
@@ -49,7 +72,25 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   order.kills_orphans = kills_orphans_;
   order.error = OpenPipes(&order.streams);
   if (order.error == 0 && input < 0) order.error = EMFILE;
-  child_.Start(loop, std::move(order), [this](const Child::End& end) { Finish(end); });
+  const auto report = [this](const Child::End&) {
+    if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
+    if (data_fd_ >= 0) close(std::exchange(data_fd_, -1));
+    ticks_.reset();
+    // The callback can start the next run.
+    const Result result = std::move(result_);
+    std::exchange(done_, nullptr)(result);
+  };
+  child_.Start(loop, std::move(order), [this, loop, report](const Child::End& end) {
+    Finish(end);
+    const bool has_job = result_.start_error == 0 && (HasWriter(output_fd_) || HasWriter(data_fd_));
+    if (!has_job) return report(end);
+    child_.Start(loop, DiscardOutput(std::exchange(output_fd_, -1), std::exchange(data_fd_, -1)),
+                 report);
+    end_ms_ = uv_now(loop) + kReaderStartMsMax;
+    ticks_->Repeat(kPauseMs, [this] {
+      if (ticks_->now_ms() >= end_ms_) Kill();
+    });
+  });
   end_ms_ = uv_now(loop) + static_cast<uint64_t>(timeout.millis_ceil());
   ticks_.emplace(loop).Repeat(kPauseMs, [this] { Tick(); });
 }
@@ -120,13 +161,6 @@ void ProgramRun::Finish(const Child::End& end) {
   if (output_bytes_ == 0 && result_.data.empty()) result_.start_error = end.start_error;
   result_.problem = ProblemOf(end);
   if (!result_.is_late && !is_flooded && end.start_error == 0) result_.exit_code = end.exit_code;
-  if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
-  if (data_fd_ >= 0) close(std::exchange(data_fd_, -1));
-  ticks_.reset();
-  // `done` can start the next run.
-  const Done done = std::exchange(done_, nullptr);
-  const Result result = std::move(result_);
-  done(result);
 }
 
 }  // namespace muster::runtime
