@@ -19,8 +19,8 @@ SEARCHES = {
     "false positive": "guarantees", "leader": "how-it-works", "UI": "monitoring",
     "migrate": "from-serf", "changelog": "release-notes", "glossary": "glossary",
     "anti-entropy": "how-it-works", "quorum": "how-it-works", "health check": "checks",
-    "heartbeat": "how-it-works", "XChaCha20": "security", "rolling deploy": "services",
-    "zero downtime": "services", "canary": "services", "blue green": "services", "java": "api",
+    "heartbeat": "how-it-works", "XChaCha20": "security", "rolling deploy": "deploying",
+    "zero downtime": "deploying", "canary": "deploying", "blue green": "deploying", "java": "api",
     "high availability": "how-it-works",
 }
 
