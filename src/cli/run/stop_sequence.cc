@@ -1,0 +1,113 @@
+#include "src/cli/run/stop_sequence.h"
+
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+namespace muster::cli {
+
+StopSequence::StopSequence(const std::set<pid_t>* commands, int signal, Send send)
+    : commands_(commands), signal_(signal), send_(std::move(send)) {}
+
+void StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) {
+  NoteServers(trees);
+  for (const ProcessTree* process : Remaining(trees)) {
+    initial_.insert(process->id);
+    const bool is_command = commands_->contains(process->id);
+    const bool gets_signal = cause == Cause::kTerminal ? process->shares_terminal : is_command;
+    if (gets_signal && !process->Ignores(signal_)) signalled_.insert(process->id);
+    command_forwards_ |= cause == Cause::kRequest && is_command && wrappers_.contains(process->id);
+  }
+  if (cause == Cause::kRequest) {
+    for (const pid_t command : *commands_) send_(command, signal_);
+  }
+  // A command that has crashed, or that ignores the signal, has certainly not forwarded it.
+  if (cause == Cause::kCrash || !commands_->empty()) {
+    for (const ProcessTree* target : Targets(trees)) {
+      if (HasServer(*target)) SignalOnce(*target);
+    }
+  }
+  Step(trees, now);
+}
+
+void StopSequence::Step(const ProcessTrees& trees, TimePoint now) {
+  NoteServers(trees);
+  for (const ProcessTree* target : Targets(trees)) {
+    const TimePoint since = target_since_.try_emplace(target->id, now).first->second;
+    // A second signal aborts many graceful shutdowns. A process without a handler cannot have had
+    // the first one.
+    const bool may_be_stopping =
+        HasServer(*target) ? !target->HasListener() : command_forwards_ && target->Handles(signal_);
+    if (now - since >= kReactionTime && !may_be_stopping) SignalOnce(*target);
+  }
+}
+
+void StopSequence::Forward(const ProcessTrees& trees, int signal) const {
+  for (const pid_t command : *commands_) send_(command, signal);
+  for (const ProcessTree* target : Targets(trees)) send_(target->id, signal);
+}
+
+StopSequence::Processes StopSequence::Remaining(const ProcessTrees& trees) const {
+  Processes remaining;
+  for (const ProcessTree& process : trees) {
+    if (Belongs(process)) remaining.push_back(&process);
+    for (const ProcessTree* below : Remaining(process.children)) remaining.push_back(below);
+  }
+  return remaining;
+}
+
+void StopSequence::NoteServers(const ProcessTrees& trees) {
+  for (const ProcessTree& process : trees) {
+    NoteServers(process.children);
+    if (process.port != ProcessTree::PortUse::kNone) servers_.insert(process.id);
+    if (!servers_.contains(process.id) && HasServer(process)) wrappers_.insert(process.id);
+  }
+}
+
+bool StopSequence::HasServer(const ProcessTree& tree) const {
+  return tree.Any([this](const ProcessTree& process) { return servers_.contains(process.id); });
+}
+
+bool StopSequence::Belongs(const ProcessTree& process) const {
+  return !process.is_detached || servers_.contains(process.id) || wrappers_.contains(process.id);
+}
+
+// The processes whose turn it is. Servers go first, because they may need the others, such as a
+// logger or a database proxy, to finish their requests.
+StopSequence::Processes StopSequence::Targets(const ProcessTrees& trees) const {
+  Processes targets;
+  for (const ProcessTree& process : trees) {
+    if (commands_->empty()) {
+      AddTarget(process, &targets);
+    } else if (commands_->contains(process.id) && !signalled_.contains(process.id)) {
+      AddChildTargets(process, &targets);
+    }
+  }
+  Processes servers = targets;
+  std::erase_if(servers, [this](const ProcessTree* target) { return !HasServer(*target); });
+  return servers.empty() ? targets : servers;
+}
+
+void StopSequence::AddTarget(const ProcessTree& process, Processes* targets) const {
+  if (!Belongs(process)) return;
+  const bool is_bypassed = !signalled_.contains(process.id) && process.Ignores(signal_) &&
+                           (wrappers_.contains(process.id) || process.Ignores(SIGTERM));
+  if (is_bypassed && !process.children.empty()) return AddChildTargets(process, targets);
+  if (!is_bypassed || !wrappers_.contains(process.id)) targets->push_back(&process);
+}
+
+// The commands that a script runs after its server has exited are left to finish.
+void StopSequence::AddChildTargets(const ProcessTree& parent, Processes* targets) const {
+  for (const ProcessTree& child : parent.children) {
+    if (initial_.contains(child.id) || HasServer(child)) AddTarget(child, targets);
+  }
+}
+
+void StopSequence::SignalOnce(const ProcessTree& process) {
+  if (!signalled_.insert(process.id).second) return;
+  if (HasServer(process)) command_forwards_ = false;
+  // A shell starts its background jobs with SIGINT and SIGQUIT ignored.
+  send_(process.id, process.Ignores(signal_) ? SIGTERM : signal_);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "src/base/time.h"
+#include "src/cli/run/process_tree.h"
+
+namespace muster::cli {
+
+// Decides which processes of an application get the stop signal, and when. README.md explains the
+// rules. It makes no system call: the caller passes fresh snapshots of the reaper's children, and
+// must call Step() regularly until the command has exited and Remaining() is empty.
+class StopSequence {
+ public:
+  enum class Cause : uint8_t {
+    kRequest,   // no process has the signal yet
+    kTerminal,  // the terminal has sent the signal to our process group
+    kCrash,     // the command has failed without a request
+  };
+  using Send = std::function<void(pid_t process, int signal)>;
+  using Processes = std::vector<const ProcessTree*>;
+
+  // The time that a process gets to react to a signal that its parent may have forwarded.
+  static constexpr Duration kReactionTime = Duration::Millis(300);
+
+  // `commands` contains the command, or the processes that replaced it, while they run. It must
+  // outlive this object.
+  StopSequence(const std::set<pid_t>* commands, int signal, Send send);
+
+  void Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
+  void Step(const ProcessTrees& trees, TimePoint now);
+  // Sends a further signal from the user to the processes that are being stopped now.
+  void Forward(const ProcessTrees& trees, int signal) const;
+  // The processes that belong to the application. The pointers refer to `trees`.
+  Processes Remaining(const ProcessTrees& trees) const;
+
+ private:
+  void NoteServers(const ProcessTrees& trees);
+  bool HasServer(const ProcessTree& tree) const;
+  bool Belongs(const ProcessTree& process) const;
+  Processes Targets(const ProcessTrees& trees) const;
+  void AddTarget(const ProcessTree& process, Processes* targets) const;
+  void AddChildTargets(const ProcessTree& parent, Processes* targets) const;
+  void SignalOnce(const ProcessTree& process);
+
+  const std::set<pid_t>* commands_;
+  const int signal_;
+  const Send send_;
+  std::set<pid_t> initial_;   // existed when the stop began
+  std::set<pid_t> servers_;   // have used the port since then
+  std::set<pid_t> wrappers_;  // the ancestors of servers
+  std::set<pid_t> signalled_;
+  std::map<pid_t, TimePoint> target_since_;
+  // The command is a wrapper, and no server has needed a signal from us so far.
+  bool command_forwards_ = false;
+};
+
+}  // namespace muster::cli
