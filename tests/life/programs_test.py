@@ -104,7 +104,8 @@ class ProgramsTest(RackTest):
         host, = self.rack.start(1)
         runner = run(host, "", *AS_NOBODY, *WEB)
         web_is_up(host)
-        program, = children(runner.pid)
+        reaper, = children(runner.pid)
+        program, = children(reaper)
         runner.kill()
         until(lambda: runs(program), False)
 

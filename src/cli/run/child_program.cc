@@ -1,7 +1,7 @@
 #include "src/cli/run/child_program.h"
 
-#include <fcntl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,25 +10,8 @@
 #include <cstring>
 #include <utility>
 
-#include "src/base/strings.h"
-#include "src/cli/run/process_one.h"
-#include "src/runtime/programs/descriptors.h"
-
 namespace muster::cli {
 namespace {
-
-// Runs in the new process.
-[[noreturn]] void Become(char* const* arguments, const sigset_t& blocked, int report) {
-  // The handler of libuv writes into a pipe that still belongs to the parent's loop, too.
-  signal(SIGCHLD, SIG_DFL);
-  sigprocmask(SIG_SETMASK, &blocked, nullptr);
-  runtime::CloseOwnDescriptorsOnExec();
-  execvp(arguments[0], arguments);
-  const int error = errno;
-  // If this fails, the parent sees a program that ends at once.
-  [[maybe_unused]] const ssize_t written = write(report, &error, sizeof error);
-  _exit(127);
-}
 
 ChildProgram::End EndOf(int status) {
   if (!WIFSIGNALED(status)) {
@@ -43,65 +26,71 @@ ChildProgram::End EndOf(int status) {
 
 }  // namespace
 
-int ChildProgram::Start(uv_loop_t* loop, const std::vector<std::string>& command,
-                        const sigset_t& blocked, std::function<void(const End& end)> ended) {
-  ended_ = std::move(ended);
-  change_.Open(this, uv_signal_init, loop);
-  uv_signal_start(
-      change_.get(),
-      [](uv_signal_t* change, int) { static_cast<ChildProgram*>(change->data)->HandleChange(); },
-      SIGCHLD);
-  const int error = Spawn(command, blocked);
-  is_running_ = error == 0;
-  if (error != 0) change_.Close();
-  return error;
-}
-
-// libuv could start it, but the program must learn its own id before it begins.
-int ChildProgram::Spawn(const std::vector<std::string>& command, const sigset_t& blocked) {
-  if (const int error = lifeline_.Open(stop_signal_); error != 0) return error;
-  // The program closes its end when it begins, or writes the error into it.
-  int report[2];
-  if (pipe2(report, O_CLOEXEC) != 0) return errno;
-  const std::vector<char*> arguments = PointersTo(command);
+int ChildProgram::Start(uv_loop_t* loop, const Application& application, Hooks hooks) {
+  hooks_ = std::move(hooks);
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return errno;
   const pid_t parent = getpid();
   sigset_t all, before;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  process_ = fork();
-  if (process_ == 0) {
-    lifeline_.Tie(getpid());
-    TakeOverFromParent(parent);
-    if (!notify_socket_.empty()) setenv("NOTIFY_SOCKET", notify_socket_.c_str(), 1);
-    Become(arguments.data(), blocked, report[1]);
+  reaper_ = fork();
+  if (reaper_ == 0) {
+    close(ends[0]);
+    RunReaper(application, parent, ends[1]);
   }
-  int error = process_ < 0 ? errno : 0;
+  ReaperReport report = {ReaperReport::kStartFailed, reaper_ < 0 ? errno : ECHILD};
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  close(report[1]);
-  if (error == 0) {
-    while (read(report[0], &error, sizeof error) < 0 && errno == EINTR) {
-    }
-    if (error != 0) waitpid(process_, nullptr, 0);
+  close(ends[1]);
+  channel_ = ends[0];
+  while (recv(channel_, &report, sizeof report, 0) < 0 && errno == EINTR) {
   }
-  close(report[0]);
-  return error;
+  const int error = report.kind == ReaperReport::kStartFailed
+                        ? report.value
+                        : -poll_.Open(this, uv_poll_init, loop, channel_);
+  if (error != 0) {
+    CloseChannel();
+    return error;
+  }
+  process_ = report.value;
+  uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
+    static_cast<ChildProgram*>(poll->data)->ReadReports();
+  });
+  return 0;
 }
 
-// Some child has ended, stopped or continued. It can also be a check.
-void ChildProgram::HandleChange() {
-  int status = 0;
-  if (waitpid(process_, &status, WNOHANG) != process_) return;
-  is_running_ = false;
-  lifeline_.Release();
-  change_.Close();
-  const auto ended = std::exchange(ended_, nullptr);
-  ended(EndOf(status));
+void ChildProgram::ReadReports() {
+  ReaperReport report;
+  for (ssize_t size = 0; (size = recv(channel_, &report, sizeof report, MSG_DONTWAIT)) != 0;) {
+    // The reaper has exited without reading a request. Its last reports follow this error.
+    if (size < 0 && errno == ECONNRESET) continue;
+    if (size < 0) return;
+    if (report.kind == ReaperReport::kSupervising) process_ = report.value;
+    if (report.kind == ReaperReport::kExited) hooks_.exited(end_.emplace(EndOf(report.value)));
+  }
+  const int status = CloseChannel();
+  if (!end_) hooks_.exited(end_.emplace(EndOf(status)));
+  hooks_.finished(*end_);
 }
 
-bool ChildProgram::SharesTerminal() const { return is_running_ && getpgid(process_) == getpgrp(); }
+int ChildProgram::CloseChannel() {
+  poll_.Close();
+  close(std::exchange(channel_, -1));
+  int status = SIGKILL;  // stays if SIGCHLD is ignored
+  while (reaper_ > 0 && waitpid(reaper_, &status, 0) < 0 && errno == EINTR) {
+  }
+  return status;
+}
 
-void ChildProgram::Signal(int number) const {
-  if (is_running_) kill(process_, number);
+// The key can have ended the command already.
+bool ChildProgram::SharesTerminal() const {
+  const pid_t group = end_ ? -1 : getpgid(process_);
+  return group < 0 || group == getpgrp();
+}
+
+void ChildProgram::Request(ReaperRequest::Kind kind, int signal) const {
+  const ReaperRequest request = {kind, signal};
+  if (is_running()) send(channel_, &request, sizeof request, MSG_NOSIGNAL);
 }
 
 int SignalInbox::Start(uv_loop_t* loop, std::function<void(const Signal& signal)> on_signal) {
@@ -117,10 +106,6 @@ int SignalInbox::Start(uv_loop_t* loop, std::function<void(const Signal& signal)
   sigemptyset(&other);
   sigaddset(&other, SIGPIPE);
   pthread_sigmask(SIG_BLOCK, &other, nullptr);
-  // Our parent can have blocked the signal that tells the end of the program.
-  sigemptyset(&other);
-  sigaddset(&other, SIGCHLD);
-  pthread_sigmask(SIG_UNBLOCK, &other, nullptr);
   fd_ = signalfd(-1, &ours, SFD_NONBLOCK | SFD_CLOEXEC);
   if (fd_ < 0) return errno;
   if (const int error = poll_.Open(this, uv_poll_init, loop, fd_); error != 0) return -error;

@@ -5,55 +5,54 @@
 #include <uv.h>
 
 #include <functional>
+#include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
+#include "src/cli/run/reaper.h"
 #include "src/runtime/loop/handle.h"
-#include "src/runtime/programs/lifeline.h"
 
 namespace muster::cli {
 
-// The program that `muster run` runs. It has the standard streams of this process, and stays in its
-// process group, so that a terminal treats both as one. If this process ends, even by SIGKILL, the
-// program gets SIGTERM, or its stop signal.
+// The application that `muster run` runs, below a reaper process. It has the standard streams of
+// this process, and stays in its process group, so that a terminal treats both as one. If this
+// process ends, even by SIGKILL, the reaper stops the application.
 class ChildProgram {
  public:
   struct End {
     int exit_code = 0;   // as in a shell: 128 + N after signal N
     std::string reason;  // "exit code 3", "signal 9 (SIGKILL)"
   };
+  struct Hooks {
+    // The command has exited. The hook must request a stop of the other processes, or kDetach.
+    std::function<void(const End& end)> exited;
+    // Follows `exited`, when no process is supervised any more.
+    std::function<void(const End& end)> finished;
+  };
 
-  explicit ChildProgram(int stop_signal = SIGTERM) : stop_signal_(stop_signal) {}
-
-  // Looks for the command as a shell does. `blocked`: the signals that the program begins with as
-  // blocked. `ended` runs on the loop. Returns 0, or the system's error number; then the program
-  // does not run, and `ended` is never called.
-  int Start(uv_loop_t* loop, const std::vector<std::string>& command, const sigset_t& blocked,
-            std::function<void(const End& end)> ended);
-
-  // Before Start(): the program's $NOTIFY_SOCKET.
-  void set_notify_socket(std::string name) { notify_socket_ = std::move(name); }
+  // Looks for the command as a shell does. The hooks run on the loop. Returns 0, or the system's
+  // error number; then the program does not run, and no hook is called.
+  int Start(uv_loop_t* loop, const Application& application, Hooks hooks);
 
   pid_t id() const { return process_; }
-  bool has_started() const { return process_ != 0; }
-  bool is_running() const { return is_running_; }
+  bool has_started() const { return reaper_ != 0; }
+  // True until `finished` is called.
+  bool is_running() const { return channel_ >= 0; }
   // Whether a key such as Ctrl-C on the terminal reaches the program, too.
   bool SharesTerminal() const;
   // Does nothing after its end.
-  void Signal(int number) const;
+  void Request(ReaperRequest::Kind kind, int signal = 0) const;
 
  private:
-  int Spawn(const std::vector<std::string>& command, const sigset_t& blocked);
-  void HandleChange();
+  void ReadReports();
+  // Returns the wait status of the reaper.
+  int CloseChannel();
 
-  const int stop_signal_;
-  runtime::Lifeline lifeline_;
-  std::string notify_socket_;
+  Hooks hooks_;
+  pid_t reaper_ = 0;
   pid_t process_ = 0;
-  bool is_running_ = false;
-  runtime::Handle<uv_signal_t> change_;  // SIGCHLD
-  std::function<void(const End& end)> ended_;
+  std::optional<End> end_;
+  int channel_ = -1;
+  runtime::Handle<uv_poll_t> poll_;
 };
 
 // The signals that `muster run` passes on, read on the loop.

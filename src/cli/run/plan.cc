@@ -24,6 +24,9 @@ namespace muster::cli {
 namespace {
 
 constexpr Duration kDrain = Duration::Seconds(1);
+constexpr Duration kStopTimeout = Duration::Seconds(60);
+constexpr Duration kStopTimeoutMin = Duration::Seconds(1);
+constexpr Duration kStopTimeoutMax = Duration::Seconds(86'400);
 constexpr char kExample[] = "muster run --service web:8080 --tag role=web -- ./server";
 
 // The port in "web:8080"; 0: there is none.
@@ -83,6 +86,11 @@ std::optional<Failure> ReadEnds(const RunOptions& options, Plan* plan) {
   if (!options.stop_signal.empty() && plan->stop_signal == 0) {
     return BadValue("--stop-signal", options.stop_signal, "",
                     "use TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL");
+  }
+  plan->stop_timeout = options.stop_timeout.value_or(kStopTimeout);
+  if (plan->stop_timeout < kStopTimeoutMin || plan->stop_timeout > kStopTimeoutMax) {
+    return BadValue("--stop-timeout", FormatDuration(plan->stop_timeout), "",
+                    "use a duration from 1s to 24h");
   }
   plan->ends_with_host = options.on_isolation == "exit";
   if (!plan->ends_with_host && !options.on_isolation.empty() && options.on_isolation != "report") {

@@ -26,6 +26,7 @@ struct RunOptions {
   std::string stop_signal = {};           // such as QUIT; empty: the one that we got
   std::string on_isolation = {};          // report or exit
   std::string address = {};               // an IP, or an interface; empty: that of the agent
+  std::optional<Duration> stop_timeout = {};
   // The other model::ServiceFields(), by flag.
   std::map<std::string, std::string> texts = {};
   std::map<std::string, bool> switches = {};
@@ -42,6 +43,7 @@ struct Plan {
   runtime::CheckTarget check;
   Duration every;
   Duration drain;
+  Duration stop_timeout;        // for the processes that outlive the command
   int stop_signal = 0;          // for the program; 0: the signal that we got
   bool ends_with_host = false;  // if that is isolated or evicted
   std::vector<std::string> command;

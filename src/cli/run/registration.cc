@@ -209,7 +209,7 @@ void Registration::StartPatience() {
 }
 
 void Registration::End(const std::string& reason) {
-  step_ = Step::kEnded;
+  if (std::exchange(step_, Step::kEnded) == Step::kEnded) return;
   retry_.Close();
   patience_.Close();
   if (!client_) return;

@@ -17,6 +17,7 @@
 #include "src/base/error_codes.h"
 #include "src/base/system_error.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/terminal_text.h"
 #include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
 #include "src/model/service_fields.h"
@@ -55,7 +56,11 @@ std::vector<OptionDef> RunDefs(RunOptions* values) {
                {"--drain", "DURATION",
                 "how long the service is 'draining' before the program receives the stop signal; "
                 "default: 1s",
-                SpanSetter(&values->drain)}});
+                SpanSetter(&values->drain)},
+               {"--stop-timeout", "DURATION",
+                "how long to wait for processes that outlive the command, before they are killed; "
+                "1s to 24h; default: 1m",
+                SpanSetter(&values->stop_timeout)}});
   defs.push_back({"--tag", "K=V", "set a tag on the service; can be repeated", &values->tags});
   return defs;
 }
@@ -87,7 +92,6 @@ Supervisor::Supervisor(uv_loop_t* loop, Plan plan, Output* output, Connect conne
       plan_(std::move(plan)),
       output_(output),
       notifications_(loop, runtime::NotifySocket::NameOfManager()),
-      program_(StopSignal(SIGTERM)),
       registration_(loop, &plan_, output, std::move(connect),
                     {[this](const Result<Address>& host) { HandleTry(host); },
                      [this](const Failure& failure) { HandleRefusal(failure); },
@@ -122,9 +126,13 @@ void Supervisor::Launch(const Result<Address>& host) {
                  "stop it first, or choose another port; 'sudo ss -tlpn' shows the process"},
                 kError);
   }
-  program_.set_notify_socket(notifications_.Open());
-  const int error = program_.Start(loop_, plan_.command, signals_.blocked_before(),
-                                   [this](const ChildProgram::End& end) { HandleEnd(end); });
+  const int error =
+      program_.Start(loop_,
+                     {plan_.command, signals_.blocked_before(), plan_.port, StopSignal(SIGTERM),
+                      plan_.stop_timeout, notifications_.Open(),
+                      [this](const std::string& line) { output_->Talk(TerminalSafe(line)); }},
+                     {[this](const ChildProgram::End& end) { HandleEnd(end); },
+                      [this](const ChildProgram::End& end) { Close(end.reason); }});
   notifications_.Trust(program_.id());
   // Commands of checks must not get them.
   for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);
@@ -143,7 +151,7 @@ void Supervisor::HandleRefusal(const Failure& failure) {
   own_exit_ = ExitCode::kError;
   is_stopping_ = true;
   health_.Close();
-  program_.Signal(StopSignal(SIGTERM));
+  program_.Request(ReaperRequest::kStop, StopSignal(SIGTERM));
 }
 
 void Supervisor::HandleNotice(const std::string& notice) {
@@ -177,10 +185,14 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
   const bool asks_to_stop = signal.number == SIGTERM || signal.number == SIGINT;
   // A terminal sends SIGWINCH for each new size of its window.
   const bool stops = asks_to_stop || (signal.number == plan_.stop_signal && !signal.is_resize);
+  if (stops && has_it_already) program_.Request(ReaperRequest::kStopFromTerminal, signal.number);
   if (stops && !is_stopping_) return Drain(has_it_already ? 0 : StopSignal(signal.number));
-  if (stops) drain_.Stop();
+  if (stops && drain_.is_active()) {
+    drain_.Stop();
+    return program_.Request(ReaperRequest::kStop, signal.number);
+  }
   if (has_it_already || (signal.is_resize && program_.SharesTerminal())) return;
-  program_.Signal(signal.number);
+  program_.Request(ReaperRequest::kForward, signal.number);
   // For many programs, one of the other signals means a stop, too.
   health_.Hurry();
 }
@@ -191,9 +203,10 @@ void Supervisor::Drain(int signal) {
   health_.Close();
   if (health_.is_well()) registration_.Set({"draining", ""});
   const bool is_in_use = registration_.was_held() && health_.is_well();
-  if (!is_in_use) return program_.Signal(signal);
-  drain_.Start(static_cast<uint64_t>(plan_.drain.millis_ceil()),
-               [this, signal] { program_.Signal(signal); });
+  if (signal == 0) return;
+  const auto stop = [this, signal] { program_.Request(ReaperRequest::kStop, signal); };
+  if (!is_in_use) return stop();
+  drain_.Start(static_cast<uint64_t>(plan_.drain.millis_ceil()), stop);
 }
 
 void Supervisor::HandleEnd(const ChildProgram::End& end) {
@@ -211,7 +224,16 @@ void Supervisor::HandleEnd(const ChildProgram::End& end) {
                     " was up; if it went to the background, " + kStayInFront);
     }
   }
-  Close(end.reason);
+  health_.Close();
+  drain_.Stop();
+  // During a stop, the instance stays 'draining' while its processes finish their requests.
+  if (std::exchange(is_stopping_, true)) {
+    return program_.Request(ReaperRequest::kStop, StopSignal(SIGTERM));
+  }
+  registration_.End(end.reason);
+  // The starter of a daemon exits with 0, and so does nginx's old master after an upgrade.
+  program_.Request(end.exit_code == 0 ? ReaperRequest::kDetach : ReaperRequest::kStopAfterCrash,
+                   StopSignal(SIGTERM));
 }
 
 void Supervisor::Fail(const Failure& failure, int exit_code) {
@@ -266,8 +288,9 @@ Signals:
                     send --stop-signal); a second signal is forwarded immediately
   SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH   forwarded immediately, except the --stop-signal
 Ctrl-C stops the program immediately, because the terminal also sends SIGINT to it directly.
-If 'muster run' itself is killed, the program receives SIGTERM. In a systemd unit, set
-KillMode=mixed, or the program will receive SIGTERM before the service is drained. Socket
+If 'muster run' itself is killed, the program receives the stop signal. After a stop or a crash,
+so do the processes that outlive the command, such as the server behind 'npm start'. In a systemd
+unit, set KillMode=mixed, or the program will receive SIGTERM before the service is drained. Socket
 activation, Type=notify and WatchdogSec= work as they do without 'muster run'.
 
 The exit code is that of the program, or 128 + N if signal N terminated it. If the program cannot

@@ -378,10 +378,11 @@ TEST_F(SupervisorTest, TheProgramDoesNotOutliveMuster) {
     uv_loop_init(&loop);
     ChildProgram program;
     program.Start(&loop,
-                  {"/bin/sh", "-c",
-                   "cd " + folder_ + "; trap 'touch end; exit' TERM; touch up; " +
-                       "while :; do sleep 0.02; done"},
-                  signals_, [](const ChildProgram::End&) {});
+                  {{"/bin/sh", "-c",
+                    "cd " + folder_ + "; trap 'touch end; exit' TERM; touch up; " +
+                        "while :; do sleep 0.02; done"},
+                   signals_},
+                  {});
     uv_run(&loop, UV_RUN_DEFAULT);
     _exit(0);
   }
@@ -394,7 +395,7 @@ TEST_F(SupervisorTest, TheProgramDoesNotOutliveMuster) {
 TEST_F(SupervisorTest, ProgramsAndCommandsEndWithAParentThatIsKilledWhileTheyStart) {
   ChildProgram program;
   EXPECT_TRUE(runtime::EndsWithParentKilledAtFork([&](uv_loop_t* loop) {
-    program.Start(loop, {"sleep", "20"}, signals_, [](const ChildProgram::End&) {});
+    program.Start(loop, {{"sleep", "20"}, signals_}, {});
   }));
   EXPECT_TRUE(
       runtime::EndsWithParentKilledAtFork([](uv_loop_t*) { RunShellCommand({"sleep 20; true"}); }));

@@ -1,0 +1,238 @@
+#include "src/cli/run/reaper.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/base/strings.h"
+#include "src/cli/run/process_one.h"
+#include "src/cli/run/process_tree.h"
+#include "src/cli/run/stop_sequence.h"
+#include "src/runtime/programs/descriptors.h"
+#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/program_check.h"
+
+namespace muster::cli {
+namespace {
+
+// The kernel does not announce an adoption or a closed port, so a stop has to poll.
+constexpr int kStopPollMs = 100;
+constexpr Duration kNameRemainingAfter = Duration::Seconds(2);
+// A process of another user, or one that waits for a disk, survives SIGKILL.
+constexpr Duration kWaitAfterKill = Duration::Seconds(5);
+constexpr size_t kNamedProcessesMax = 8;
+
+TimePoint MonotonicNow() { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }
+
+// Otherwise `pkill -9 -f 'muster run'` would kill the reaper, too.
+void SetReaperTitle() {
+  constexpr char kTitle[] = "run-reaper";
+  prctl(PR_SET_NAME, kTitle);
+  std::ifstream file("/proc/self/cmdline");
+  const std::string arguments(std::istreambuf_iterator<char>(file), {});
+  if (arguments.size() >= sizeof kTitle &&
+      std::mismatch(arguments.begin(), arguments.end(), program_invocation_name).first ==
+          arguments.end()) {
+    std::strncpy(program_invocation_name, kTitle, arguments.size());
+  }
+}
+
+std::string NameProcesses(const StopSequence::Processes& processes) {
+  std::string text;
+  for (size_t i = 0; i < processes.size(); ++i) {
+    if (i == kNamedProcessesMax) return absl::StrCat(text, " and ", processes.size() - i, " more");
+    absl::StrAppend(&text, i == 0 ? "" : ", ", processes[i]->name, " (pid ", processes[i]->id, ")");
+  }
+  return text;
+}
+
+class Reaper {
+ public:
+  Reaper(const Application* application, int channel) : app_(*application), channel_(channel) {}
+
+  void Run(pid_t supervisor) {
+    if (const int error = Spawn(supervisor); error != 0) {
+      return Report({ReaperReport::kStartFailed, error});
+    }
+    commands_ = {command_};
+    Report({ReaperReport::kSupervising, command_});
+    while (!is_done_) {
+      pollfd ready[] = {{child_signals_, POLLIN, 0}, {channel_, POLLIN, 0}};
+      poll(ready, std::size(ready), stop_ ? kStopPollMs : -1);
+      Reap();
+      if (ready[1].revents != 0) ReadRequest();
+      if (stop_) ContinueStop();
+    }
+  }
+
+ private:
+  using Cause = StopSequence::Cause;
+
+  // Returns 0 or the errno. libuv cannot start the command, whose environment needs its own id.
+  int Spawn(pid_t supervisor) {
+    sigset_t child_signal;
+    sigemptyset(&child_signal);
+    sigaddset(&child_signal, SIGCHLD);
+    child_signals_ = signalfd(-1, &child_signal, SFD_NONBLOCK | SFD_CLOEXEC);
+    int result[2];  // a successful exec closes it; a failed one writes the errno
+    if (child_signals_ < 0 || pipe2(result, O_CLOEXEC) != 0) return errno;
+    if (const int error = lifeline_.Open(app_.stop_signal); error != 0) return error;
+    command_ = fork();
+    if (command_ < 0) return errno;
+    if (command_ == 0) Execute(supervisor, result[1]);
+    close(result[1]);
+    int error = 0;
+    if (read(result[0], &error, sizeof error) > 0) waitpid(command_, nullptr, 0);
+    close(result[0]);
+    return error;
+  }
+
+  [[noreturn]] void Execute(pid_t supervisor, int result) const {
+    lifeline_.Tie(getpid());
+    TakeOverFromParent(supervisor);
+    if (!app_.notify_socket.empty()) setenv("NOTIFY_SOCKET", app_.notify_socket.c_str(), 1);
+    sigprocmask(SIG_SETMASK, &app_.blocked, nullptr);
+    const std::vector<char*> arguments = PointersTo(app_.command);
+    execvp(arguments[0], arguments.data());
+    const int error = errno;
+    std::ignore = write(result, &error, sizeof error);
+    _exit(runtime::kProgramNotFound);
+  }
+
+  void Report(ReaperReport report) const { send(channel_, &report, sizeof report, MSG_NOSIGNAL); }
+  ProcessTrees Snapshot() const { return ReadChildProcesses(command_, app_.port); }
+
+  void Reap() {
+    signalfd_siginfo unused;
+    std::ignore = read(child_signals_, &unused, sizeof unused);
+    int status = 0;
+    for (pid_t child = 0; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (commands_.erase(child) == 0) continue;
+      const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
+      if (!stop_ && forwarded_.contains(signal)) ReplaceWrapper(signal);
+      if (commands_.empty()) {
+        exited_at_ = MonotonicNow();
+        Report({ReaperReport::kExited, status});
+      } else {
+        lifeline_.Tie(*commands_.begin());
+        Report({ReaperReport::kSupervising, *commands_.begin()});
+      }
+    }
+  }
+
+  // A reload signal has killed the command. If that was a wrapper, the signal was for its server.
+  void ReplaceWrapper(int signal) {
+    for (const ProcessTree& orphan : Snapshot()) {
+      if (orphan.HasListener() && commands_.insert(orphan.id).second) kill(orphan.id, signal);
+    }
+  }
+
+  void ReadRequest() {
+    ReaperRequest request;
+    if (recv(channel_, &request, sizeof request, 0) != sizeof request) {
+      close(std::exchange(channel_, -1));
+      request = {ReaperRequest::kStop, app_.stop_signal};
+    }
+    switch (request.kind) {
+      case ReaperRequest::kForward:
+        return Forward(request.signal);
+      case ReaperRequest::kStop:
+        return BeginStop(Cause::kRequest, request.signal);
+      case ReaperRequest::kStopFromTerminal:
+        return BeginStop(Cause::kTerminal, request.signal);
+      case ReaperRequest::kStopAfterCrash:
+        return BeginStop(Cause::kCrash, request.signal);
+      case ReaperRequest::kDetach:
+        is_done_ = true;
+    }
+  }
+
+  void Forward(int signal) {
+    if (stop_) return stop_->Forward(Snapshot(), signal);
+    forwarded_.insert(signal);
+    for (const pid_t command : commands_) kill(command, signal);
+  }
+
+  void BeginStop(Cause cause, int signal) {
+    if (stop_) return;
+    stop_.emplace(&commands_, signal, [this](pid_t process, int number) {
+      if (kill(process, number) == 0 || errno != EPERM) return;
+      app_.print(absl::StrCat("warning: no permission to signal process ", process,
+                              "; start 'muster run' as the user of that process, or as root"));
+    });
+    stop_->Begin(Snapshot(), cause, MonotonicNow());
+  }
+
+  void ContinueStop() {
+    const ProcessTrees trees = Snapshot();
+    const TimePoint now = MonotonicNow();
+    stop_->Step(trees, now);
+    if (!commands_.empty()) return;
+    const StopSequence::Processes remaining = stop_->Remaining(trees);
+    if (remaining.empty()) {
+      is_done_ = true;
+    } else if (now - exited_at_ >= app_.stop_timeout) {
+      Kill(remaining, now);
+    } else if (now - exited_at_ >= kNameRemainingAfter && !std::exchange(has_named_, true)) {
+      app_.print(absl::StrCat("waiting up to ", FormatDuration(app_.stop_timeout),
+                              " (--stop-timeout) for ", NameProcesses(remaining), " to exit"));
+    }
+  }
+
+  void Kill(const StopSequence::Processes& remaining, TimePoint now) {
+    for (const ProcessTree* process : remaining) kill(process->id, SIGKILL);
+    if (!killed_at_) {
+      killed_at_ = now;
+      app_.print(absl::StrCat("warning: killing ", NameProcesses(remaining), ", still running ",
+                              FormatDuration(app_.stop_timeout),
+                              " after the command exited; to wait longer, raise --stop-timeout"));
+    } else if (now - *killed_at_ >= kWaitAfterKill) {
+      app_.print("warning: could not kill " + NameProcesses(remaining));
+      is_done_ = true;
+    }
+  }
+
+  const Application& app_;
+  int channel_;
+  int child_signals_ = -1;
+  runtime::Lifeline lifeline_;  // signals the command if the reaper itself is killed
+  pid_t command_ = 0;
+  std::set<pid_t> commands_;  // the running command, or the orphans that have replaced it
+  std::set<int> forwarded_;
+  std::optional<StopSequence> stop_;
+  TimePoint exited_at_;
+  std::optional<TimePoint> killed_at_;
+  bool has_named_ = false;
+  bool is_done_ = false;
+};
+
+}  // namespace
+
+void RunReaper(const Application& application, pid_t supervisor, int channel) {
+  // The connection that holds the registration must close when `muster run` dies.
+  runtime::CloseOwnDescriptors(channel);
+  signal(SIGCHLD, SIG_DFL);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  SetReaperTitle();
+  Reaper(&application, channel).Run(supervisor);
+  _exit(0);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,147 @@
+"""Which processes `muster run` signals and awaits. tests/stacks has the real servers."""
+
+import os
+import signal
+import subprocess
+
+from programs_test import AS_NOBODY
+from programs_test import PYTHON
+from programs_test import children
+from programs_test import run
+from programs_test import runs
+from programs_test import web_is_up
+from programs_test import write
+from rack import DEADLINE
+from rack import RackTest
+from rack import read
+from rack import stays
+from rack import until
+
+# Records its signals. After one that is not SIGHUP, it exits as soon as the file `finish` exists.
+SERVER = """
+import os, signal, socket, time
+listener = socket.create_server(('', 8080))
+def note(number, _):
+    if number != signal.SIGHUP:
+        listener.close()
+    with open('signals', 'a') as file:
+        print(signal.Signals(number).name, file=file)
+for number in signal.SIGTERM, signal.SIGINT, signal.SIGQUIT, signal.SIGHUP:
+    signal.signal(number, note)
+with open('server', 'w') as file:
+    print(os.getpid(), file=file)
+while listener.fileno() >= 0 or not os.path.exists('finish'):
+    time.sleep(0.05)
+print('finished', flush=True)
+"""
+
+
+class ProcessTreesTest(RackTest):
+    def setUp(self):
+        super().setUp()
+        self.host, = self.rack.start(1)
+        self.work = f"{self.rack.folder}/work"
+        os.mkdir(self.work)
+        os.chmod(self.work, 0o777)
+        write(f"{self.work}/serve", f"#!{PYTHON} -S\n{SERVER}", 0o755)
+
+    def start(self, script, flags="", shell="sh", before=()):
+        runner = run(self.host, f"--drain 10ms {flags}", shell, "-c",
+                     f"cd {self.work}; {script}", before=before)
+        self.pid("server")
+        web_is_up(self.host)
+        return runner
+
+    def pid(self, name):
+        until(lambda: read(f"{self.work}/{name}").endswith("\n"))
+        return int(read(f"{self.work}/{name}"))
+
+    def signals(self):
+        return read(f"{self.work}/signals").split()
+
+    def finish(self, runner, *signals):
+        """Lets the server exit after exactly these signals, and returns the exit code."""
+        until(self.signals, list(signals))
+        stays(lambda: (self.signals(), runner.poll()), (list(signals), None), seconds=0.6)
+        write(f"{self.work}/finish", "")
+        code = runner.wait(DEADLINE)
+        assert "finished" in self.host.log()
+        return code
+
+    def test_a_server_finishes_before_its_logger_and_other_jobs_are_stopped(self):
+        runner = self.start("sleep 999 & echo $! >job; setsid sleep 999 & echo $! >daemon; "
+                            "./serve | cat")
+        runner.terminate()
+        until(lambda: f"serve (pid {self.pid('server')})" in self.host.log())
+        self.host.says("services web --status draining --expect 1", 0)
+        assert self.finish(runner, "SIGTERM") == 143
+        assert (runs(self.pid("job")), runs(self.pid("daemon"))) == (False, True)
+        assert "warning: killing" not in self.host.log()
+
+    def test_a_server_in_its_own_session_is_stopped_even_if_its_descriptors_are_hidden(self):
+        runner = self.start(f"setsid {' '.join(AS_NOBODY)} ./serve; true",
+                            before=["setpriv", "--bounding-set=-sys_ptrace"])
+        runner.terminate()
+        assert self.finish(runner, "SIGTERM") == 143
+
+    def test_a_reload_signal_passes_through_nested_wrappers(self):
+        runner = self.start("sh -c './serve; true'; true")
+        for count in 1, 2:
+            runner.send_signal(signal.SIGHUP)
+            until(self.signals, ["SIGHUP"] * count)
+        web_is_up(self.host)
+        runner.terminate()
+        assert self.finish(runner, "SIGHUP", "SIGHUP", "SIGTERM") == 0
+
+    def test_a_script_that_ignores_the_signal_runs_to_its_end(self):
+        runner = self.start("sleep 999 & ./serve; wait; sleep 0.6 && exit 7", "--stop-signal QUIT",
+                            "bash")
+        runner.terminate()
+        assert self.finish(runner, "SIGQUIT") == 7
+
+    def test_a_crash_is_reported_before_the_orphans_have_exited(self):
+        runner = self.start("echo $$ >master; ./serve; true", "--every 1h")
+        os.kill(self.pid("master"), signal.SIGKILL)
+        self.host.says("services web --status down --expect 1 -o json", 0, "signal 9")
+        assert self.finish(runner, "SIGTERM") == 137
+
+    def test_the_time_limit_applies_only_to_orphans(self):
+        runner = self.start("(trap '' TERM; exec sleep 999) & echo $! >job; exec ./serve",
+                            "--stop-timeout 1s")
+        runner.terminate()
+        stays(lambda: runs(self.pid("server")), seconds=1.5)
+        assert self.finish(runner, "SIGTERM") == 0
+        assert f"warning: killing sleep (pid {self.pid('job')})" in self.host.log()
+        assert not runs(self.pid("job"))
+        self.host.says("run --service web:1 --stop-timeout 25h -- true", 2, "1s to 24h")
+
+    def test_the_reaper_stops_the_server_after_muster_run_was_killed(self):
+        runner = self.start("./serve; true")
+        reaper, = children(runner.pid)
+        assert read(f"/proc/{reaper}/cmdline").strip("\0") == "run-reaper"
+        runner.kill()
+        self.host.says("services web --status down --expect 1", 0)
+        until(self.signals, ["SIGTERM"])
+        write(f"{self.work}/finish", "")
+        until(lambda: runs(reaper) or runs(self.pid("server")), False)
+
+    def test_process_one_waits_for_a_wrapped_server(self):
+        outer = self.start("./serve; true", before=["unshare", "--pid", "--fork", "--kill-child"])
+        os.kill(int(*children(outer.pid)), signal.SIGTERM)
+        assert self.finish(outer, "SIGTERM") == 143
+
+    def test_the_terminal_provides_input_and_ctrl_c_arrives_once(self):
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        command = self.host.command("run --service web:8080 -- sh -c",
+                                    f"cd {self.work}; read name; sleep 999 & ./$name & wait")
+        with open(self.host.log_file, "ab") as log:
+            runner = subprocess.Popen(
+                [*self.host.namespace, "env", "--default-signal", "setsid", "--ctty", *command],
+                stdin=terminal, stdout=log, stderr=log)
+        self.rack.processes.append(runner)
+        os.write(keyboard, b"serve\n")
+        self.pid("server")
+        os.write(keyboard, b"\x03")
+        assert self.finish(runner, "SIGINT") == 130
