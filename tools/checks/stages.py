@@ -58,6 +58,7 @@ _TAGGED = {
     "metrics": "the metrics of an agent, and the alerts for Prometheus",
     "dns": "dig, nginx and resolvers find services by name (needs root)",
     "balancers": "nginx, HAProxy, Traefik and Prometheus with the manual's recipes (needs root)",
+    "stacks": "deployments and crashes of npm, nginx and scripts under muster run (needs root)",
     "library": "libmuster beside agents, and in Python, Redis and other programs (needs root)",
     "sweeps": "statistical runs of the simulator",
     "page": "the web UI and the HTML manual, in Chromium (needs root)",
@@ -89,6 +90,8 @@ STAGES = {
                     Script("tests/manual/run")),
     "package": Stage("the Debian packages on clean hosts (needs root)",
                      Script("tools/debian/test")),
+    "supervisors": Stage("muster run under systemd and supervisord (needs root)",
+                         Script("tests/stacks/supervisors")),
     "bazel": Stage("Muster as a dependency of another workspace",
                    Script("tools/bazel/test Bazel4Test")),
     "modules": Stage("Bazel 7 and 9, and Muster as a module (only with micromamba)",
@@ -100,6 +103,8 @@ STAGES = {
         targets=f"//tests/store/... {_unit_tests('agent member store')}", command=_THREADS)),
     "long-checked": Stage("further tests under the other sanitizers", Bazel(
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
+    "long-stacks": Stage("all application stacks under muster run (needs root)",
+                         Bazel(targets="//tests/stacks:long"), "stacks"),
     "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
         targets="//tests/life",
         command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
@@ -112,7 +117,8 @@ STAGES = {
 # `build` and `quick` run before the other stages install their packages, so that CI notices a
 # package that a new user would lack.
 GROUPS = {
-    "all": "lint build quick rest layers threads checked manual package bazel modules editor",
-    "release": "long-sweeps long-threads long-checked power-cuts files artifacts",
+    "all": "lint build quick rest layers threads checked manual package supervisors bazel "
+           "modules editor",
+    "release": "long-sweeps long-threads long-checked long-stacks power-cuts files artifacts",
     "tidy": "lint clang-tidy editor",
 }
