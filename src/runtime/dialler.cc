@@ -182,7 +182,10 @@ Error Dialler::last_join_error() const {
 
 std::string Dialler::JoinFailure() const {
   if (!logs_ || join_state() != core::JoinState::kJoining) return "";
-  const std::string error = last_join_error().Line();
+  const Error last = last_join_error();
+  // Hosts often share one join list. Their own entry fails before the others have responded.
+  if (last.Is(errors::kOwnAddress) && uv_now(loop_) - created_ms_ < JoinWatch::kEveryMs) return "";
+  const std::string error = last.Line();
   if (error.empty()) return "";
   std::vector<std::string> tried = seeds_->texts();
   for (const Address& address : remembered_) tried.push_back(address.ToString());

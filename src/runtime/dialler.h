@@ -93,6 +93,7 @@ class Dialler {
   Timer next_probe_{loop_};
   Timer lookup_retry_{loop_};  // active if a seed has a name
   uint64_t lookup_retry_ms_ = 0;
+  const uint64_t created_ms_ = uv_now(loop_);
   std::map<uint64_t, Request> requests_;  // by core::Event::request
   std::function<void(const std::vector<Address>&)> before_ = [](const auto&) {};
   std::function<void(const Address&)> in_vain_ = [](const auto&) {};

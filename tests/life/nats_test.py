@@ -137,6 +137,14 @@ class NatTest(RackTest):
         host.says(f"join {first.ip}", 1, "no firewall rejects port 7946")
         host.says("join 127.0.0.1", 1, "leads back to this agent")
 
+    @with_tolerance(4)
+    def test_an_own_address_in_the_join_list_is_logged_only_if_the_agent_stays_alone(self):
+        host = self.rack.add()
+        host.flags = ["--join=127.0.1.1", f"--advertise={host.ip}"]
+        host.start()
+        stays(lambda: "join.failed" in host.log(), False, seconds=1)
+        until(lambda: "leads back to this agent" in host.log())
+
     @with_tolerance()
     def test_history_knows_that_a_proxy_has_answered(self):
         first, _, host = self.rack.start(3)
