@@ -8,6 +8,8 @@ from tests.dns import unpacked
 from tests.life.rack import read
 from tests.life.rack import until
 
+ONE_FREE_SLOT = "server-template web 1-1 0.0.0.0:80 disabled"
+
 
 class FeedTest(RemovedRackTest):
     def setUp(self) -> None:
@@ -39,12 +41,12 @@ class FeedTest(RemovedRackTest):
         self.assertEqual(self.host.log().count(f"the template {template} has changed"), 1)
         self.assertNotIn("new", read(self.list))
 
-    def start_haproxy(self) -> tuple[str, str]:
-        """Starts it with one free slot. Returns its socket, and a synchronous reload command."""
+    def start_haproxy(self, servers: str = ONE_FREE_SLOT) -> tuple[str, str]:
+        """Returns its socket, and a synchronous reload command."""
         socket, config = self.folder / "socket", self.folder / "config"
         config.write_text(f"global\n maxconn 10\n stats socket {socket} level admin\n"
                           "frontend http\n bind 127.0.0.1:8000\n")
-        self.list.write_text("backend web\n server-template web 1-1 0.0.0.0:80 disabled\n")
+        self.list.write_text(f"backend web\n {servers}\n")
         words = [*unpacked.command("haproxy"), "-q", "-f", str(config), "-f", str(self.list)]
         process = self.host.spawn(*words)
         until(socket.exists)
@@ -59,6 +61,12 @@ class FeedTest(RemovedRackTest):
         self.register(3)
         self.wait_for_port(3)
         self.assertNotIn("no free server slot", self.host.log())
+
+    def test_a_backend_that_gets_its_first_slots_from_the_command_causes_no_warning(self) -> None:
+        socket, reload = self.start_haproxy("server other 127.0.0.1:1")
+        self.start_feed("haproxy", "--haproxy-socket", socket, "--exec", reload)
+        until((self.folder / "reloaded").exists)
+        self.assertNotIn("has no servers", self.host.log())
 
     def test_a_slot_shortage_that_remains_causes_a_warning(self) -> None:
         socket, _ = self.start_haproxy()

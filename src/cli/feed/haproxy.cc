@@ -294,6 +294,7 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   if (slots.empty()) {
     // An answer with a table begins with the version of its format.
     const bool is_table = state->starts_with("1\n");
+    lacks_slots_ = is_table || state->starts_with("Can't find backend");
     return Failure{errors::kHaproxyRefuses, "HAProxy has no servers for the service " + backend,
                    is_table ? "the servers must have names such as " + backend + "1"
                             : std::string(Trim(*state)),
