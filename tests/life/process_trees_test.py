@@ -99,6 +99,22 @@ class ProcessTreesTest(RackTest):
         runner.terminate()
         assert self.finish(runner, "SIGQUIT") == 7
 
+    def test_a_restart_loop_that_ignores_the_signal_is_ended(self):
+        write(f"{self.work}/finish", "")
+        runner = self.start("for _ in {1..999}; do ./serve; done", "--stop-signal QUIT", "bash")
+        runner.terminate()
+        assert runner.wait(DEADLINE) == 143
+        assert not runs(self.pid("server"))
+
+    def test_workers_do_not_replace_a_master_that_a_reload_signal_has_killed(self):
+        runner = run(self.host, "", PYTHON, "-c",
+                     "import os, socket; port = socket.create_server(('', 8080))\n"
+                     "port.set_inheritable(True)\n"
+                     f"os.system('trap \"\" HUP; echo $$ >{self.work}/worker; exec sleep 999')")
+        worker = self.pid("worker")
+        runner.send_signal(signal.SIGHUP)
+        assert (runner.wait(DEADLINE), runs(worker)) == (129, False)
+
     def test_a_crash_is_reported_before_the_orphans_have_exited(self):
         runner = self.start("echo $$ >master; ./serve; true", "--every 1h")
         os.kill(self.pid("master"), signal.SIGKILL)

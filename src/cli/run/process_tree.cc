@@ -31,6 +31,11 @@ std::vector<std::string> ListProcDirectory(const std::string& path) {
   return entries;
 }
 
+std::string ReadProcLink(const std::string& path) {
+  std::error_code unused;
+  return std::filesystem::read_symlink(path, unused);
+}
+
 ProcStatus ReadProcStatus(const std::string& process) {
   ProcStatus status;
   std::ifstream file(process + "/status");
@@ -68,12 +73,13 @@ class ProcessReader {
  public:
   ProcessReader(pid_t command, uint16_t port) : command_(command), sockets_(ReadSocketsOn(port)) {}
 
-  ProcessTrees Read() {
+  ProcessTrees Read(bool is_socket_activated) {
     if (depth_ == 0) return {};
     ProcessTrees trees = ChildrenOf("/proc/self");
     const bool is_port_open = std::ranges::any_of(
         sockets_, [](const auto& socket) { return socket.second == PortUse::kListening; });
-    if (is_port_open && std::ranges::none_of(trees, &ProcessTree::HasListener)) {
+    if (is_port_open && !is_socket_activated &&
+        std::ranges::none_of(trees, &ProcessTree::HasListener)) {
       AssignPortToUnreadable(&trees);
     }
     return trees;
@@ -104,6 +110,8 @@ class ProcessReader {
     const pid_t session = getsid(process.id);
     process.is_detached = session != getsid(0) && session != command_;
     process.shares_terminal = getpgid(process.id) == getpgrp();
+    const std::string input = ReadProcLink(path + "/fd/0");
+    process.reads_pipe = input.starts_with("pipe:") && input != ReadProcLink("/proc/self/fd/0");
     if (!sockets_.empty() && !status["State:"].starts_with('Z')) ReadPortUse(path, &process);
     process.children = ChildrenOf(path);
     trees->push_back(std::move(process));
@@ -117,7 +125,7 @@ class ProcessReader {
       return;
     }
     for (const std::string& descriptor : ListProcDirectory(path + "/fd")) {
-      const auto socket = sockets_.find(std::filesystem::read_symlink(descriptor, error));
+      const auto socket = sockets_.find(ReadProcLink(descriptor));
       if (socket != sockets_.end()) process->port = std::max(process->port, socket->second);
       if (process->port == PortUse::kListening) return;
     }
@@ -150,8 +158,8 @@ bool ProcessTree::HasListener() const {
   return Any([](const ProcessTree& process) { return process.port == PortUse::kListening; });
 }
 
-ProcessTrees ReadChildProcesses(pid_t command, uint16_t port) {
-  return ProcessReader(command, port).Read();
+ProcessTrees ReadChildProcesses(pid_t command, uint16_t port, bool is_socket_activated) {
+  return ProcessReader(command, port).Read(is_socket_activated);
 }
 
 }  // namespace muster::cli

@@ -27,12 +27,14 @@ struct ProcessTree {
   uint64_t handled = 0;
   bool is_detached = false;     // it is neither in our session nor in that of the command
   bool shares_terminal = true;  // it is in our process group, so Ctrl-C reaches it
+  bool reads_pipe = false;      // its standard input is a pipe that the application created
   std::vector<ProcessTree> children = {};
 };
 
 using ProcessTrees = std::vector<ProcessTree>;
 
 // Reads the children of this process from /proc. Without /proc, the result is empty.
-ProcessTrees ReadChildProcesses(pid_t command, uint16_t port);
+// With socket activation, the port is open even if none of them has it.
+ProcessTrees ReadChildProcesses(pid_t command, uint16_t port, bool is_socket_activated);
 
 }  // namespace muster::cli

@@ -34,6 +34,8 @@ namespace {
 
 // The kernel does not announce an adoption or a closed port, so a stop has to poll.
 constexpr int kStopPollMs = 100;
+// Shorter than the 10 s after which Docker and supervisord send SIGKILL.
+constexpr Duration kFinishTime = Duration::Seconds(5);
 constexpr Duration kNameRemainingAfter = Duration::Seconds(2);
 // A process of another user, or one that waits for a disk, survives SIGKILL.
 constexpr Duration kWaitAfterKill = Duration::Seconds(5);
@@ -117,7 +119,9 @@ class Reaper {
   }
 
   void Report(ReaperReport report) const { send(channel_, &report, sizeof report, MSG_NOSIGNAL); }
-  ProcessTrees Snapshot() const { return ReadChildProcesses(command_, app_.port); }
+  ProcessTrees Snapshot() const {
+    return ReadChildProcesses(command_, app_.port, app_.is_socket_activated);
+  }
 
   void Reap() {
     signalfd_siginfo unused;
@@ -126,7 +130,7 @@ class Reaper {
     for (pid_t child = 0; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
       if (commands_.erase(child) == 0) continue;
       const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
-      if (!stop_ && forwarded_.contains(signal)) ReplaceWrapper(signal);
+      if (!stop_ && sent_to_wrappers_.contains({child, signal})) ReplaceWrapper(signal);
       if (commands_.empty()) {
         exited_at_ = MonotonicNow();
         Report({ReaperReport::kExited, status});
@@ -137,10 +141,12 @@ class Reaper {
     }
   }
 
-  // A reload signal has killed the command. If that was a wrapper, the signal was for its server.
+  // A reload signal has killed a wrapper. It was meant for the server behind it.
   void ReplaceWrapper(int signal) {
     for (const ProcessTree& orphan : Snapshot()) {
-      if (orphan.HasListener() && commands_.insert(orphan.id).second) kill(orphan.id, signal);
+      if (!orphan.HasListener() || !commands_.insert(orphan.id).second) continue;
+      NoteForwarded(orphan, signal);
+      kill(orphan.id, signal);
     }
   }
 
@@ -156,7 +162,7 @@ class Reaper {
       case ReaperRequest::kStop:
         return BeginStop(Cause::kRequest, request.signal);
       case ReaperRequest::kStopFromTerminal:
-        return BeginStop(Cause::kTerminal, request.signal);
+        return BeginStop(Cause::kGroupSignal, request.signal);
       case ReaperRequest::kStopAfterCrash:
         return BeginStop(Cause::kCrash, request.signal);
       case ReaperRequest::kDetach:
@@ -166,17 +172,33 @@ class Reaper {
 
   void Forward(int signal) {
     if (stop_) return stop_->Forward(Snapshot(), signal);
-    forwarded_.insert(signal);
+    const ProcessTrees trees = Snapshot();
+    for (const ProcessTree& process : trees) {
+      if (commands_.contains(process.id)) NoteForwarded(process, signal);
+    }
     for (const pid_t command : commands_) kill(command, signal);
+  }
+
+  // A process that has opened the port is a master, and its workers cannot replace it.
+  void NoteForwarded(const ProcessTree& process, int signal) {
+    if (process.port == ProcessTree::PortUse::kNone || app_.is_socket_activated) {
+      sent_to_wrappers_.insert({process.id, signal});
+    }
   }
 
   void BeginStop(Cause cause, int signal) {
     if (stop_) return;
-    stop_.emplace(&commands_, signal, [this](pid_t process, int number) {
-      if (kill(process, number) == 0 || errno != EPERM) return;
-      app_.print(absl::StrCat("warning: no permission to signal process ", process,
-                              "; start 'muster run' as the user of that process, or as root"));
-    });
+    // If the signal has reached this process and has ended the command, it went to the whole group.
+    sigset_t pending;
+    sigpending(&pending);
+    if (commands_.empty() && sigismember(&pending, signal) == 1) cause = Cause::kGroupSignal;
+    stop_.emplace(
+        &commands_, signal, std::min(kFinishTime, app_.stop_timeout / 2),
+        [this](pid_t process, int number) {
+          if (kill(process, number) == 0 || errno != EPERM) return;
+          app_.print(absl::StrCat("warning: no permission to signal process ", process,
+                                  "; start 'muster run' as the user of that process, or as root"));
+        });
     stop_->Begin(Snapshot(), cause, MonotonicNow());
   }
 
@@ -215,7 +237,7 @@ class Reaper {
   runtime::Lifeline lifeline_;  // signals the command if the reaper itself is killed
   pid_t command_ = 0;
   std::set<pid_t> commands_;  // the running command, or the orphans that have replaced it
-  std::set<int> forwarded_;
+  std::set<std::pair<pid_t, int>> sent_to_wrappers_;
   std::optional<StopSequence> stop_;
   TimePoint exited_at_;
   std::optional<TimePoint> killed_at_;

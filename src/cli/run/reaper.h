@@ -20,9 +20,10 @@ struct Application {
   std::vector<std::string> command;
   sigset_t blocked = {};  // the command's initial signal mask
   uint16_t port = 0;
-  int stop_signal = SIGTERM;       // after a crash of the command or of `muster run`
-  Duration stop_timeout = {};      // for the processes that outlive the command
-  std::string notify_socket = {};  // $NOTIFY_SOCKET; empty: inherited
+  bool is_socket_activated = false;  // the command inherits a socket with that port
+  int stop_signal = SIGTERM;         // after a crash of the command or of `muster run`
+  Duration stop_timeout = {};        // for the processes that outlive the command
+  std::string notify_socket = {};    // $NOTIFY_SOCKET; empty: inherited
   std::function<void(const std::string& line)> print = [](const std::string&) {};
 };
 

@@ -6,15 +6,16 @@
 
 namespace muster::cli {
 
-StopSequence::StopSequence(const std::set<pid_t>* commands, int signal, Send send)
-    : commands_(commands), signal_(signal), send_(std::move(send)) {}
+StopSequence::StopSequence(const std::set<pid_t>* commands, int signal, Duration finish_time,
+                           Send send)
+    : commands_(commands), signal_(signal), finish_time_(finish_time), send_(std::move(send)) {}
 
 void StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) {
   NoteServers(trees);
   for (const ProcessTree* process : Remaining(trees)) {
     initial_.insert(process->id);
     const bool is_command = commands_->contains(process->id);
-    const bool gets_signal = cause == Cause::kTerminal ? process->shares_terminal : is_command;
+    const bool gets_signal = cause == Cause::kGroupSignal ? process->shares_terminal : is_command;
     if (gets_signal && !process->Ignores(signal_)) signalled_.insert(process->id);
     command_forwards_ |= cause == Cause::kRequest && is_command && wrappers_.contains(process->id);
   }
@@ -34,12 +35,17 @@ void StopSequence::Step(const ProcessTrees& trees, TimePoint now) {
   NoteServers(trees);
   for (const ProcessTree* target : Targets(trees)) {
     const TimePoint since = target_since_.try_emplace(target->id, now).first->second;
-    // A second signal aborts many graceful shutdowns. A process without a handler cannot have had
-    // the first one.
-    const bool may_be_stopping =
-        HasServer(*target) ? !target->HasListener() : command_forwards_ && target->Handles(signal_);
-    if (now - since >= kReactionTime && !may_be_stopping) SignalOnce(*target);
+    if (IsDue(*target, now - since)) SignalOnce(*target);
   }
+}
+
+bool StopSequence::IsDue(const ProcessTree& target, Duration waited) const {
+  // A server that has closed its port is stopping, and a second signal could abort its requests.
+  if (HasServer(target)) return target.HasListener() && waited >= kReactionTime;
+  // A logger exits at the end of its input, and a cleanup job when it is done.
+  const bool may_finish = target.reads_pipe || !initial_.contains(target.id) ||
+                          (command_forwards_ && target.Handles(signal_));
+  return waited >= (may_finish ? finish_time_ : kReactionTime);
 }
 
 void StopSequence::Forward(const ProcessTrees& trees, int signal) const {
@@ -96,16 +102,22 @@ void StopSequence::AddTarget(const ProcessTree& process, Processes* targets) con
   if (!is_bypassed || !wrappers_.contains(process.id)) targets->push_back(&process);
 }
 
-// The commands that a script runs after its server has exited are left to finish.
+// The commands that a script runs after its server has exited are left to finish. If it starts a
+// new server, though, only a signal to the script itself can end that.
 void StopSequence::AddChildTargets(const ProcessTree& parent, Processes* targets) const {
   for (const ProcessTree& child : parent.children) {
-    if (initial_.contains(child.id) || HasServer(child)) AddTarget(child, targets);
+    if (initial_.contains(child.id)) {
+      AddTarget(child, targets);
+    } else if (HasServer(child) && !servers_.contains(parent.id)) {
+      targets->push_back(parent.Ignores(SIGTERM) ? &child : &parent);
+    }
   }
 }
 
 void StopSequence::SignalOnce(const ProcessTree& process) {
   if (!signalled_.insert(process.id).second) return;
   if (HasServer(process)) command_forwards_ = false;
+  for (const ProcessTree* below : Remaining(process.children)) initial_.insert(below->id);
   // A shell starts its background jobs with SIGINT and SIGQUIT ignored.
   send_(process.id, process.Ignores(signal_) ? SIGTERM : signal_);
 }

@@ -19,9 +19,9 @@ namespace muster::cli {
 class StopSequence {
  public:
   enum class Cause : uint8_t {
-    kRequest,   // no process has the signal yet
-    kTerminal,  // the terminal has sent the signal to our process group
-    kCrash,     // the command has failed without a request
+    kRequest,      // no process has the signal yet
+    kGroupSignal,  // our whole process group has the signal, as after Ctrl-C
+    kCrash,        // the command has failed without a request
   };
   using Send = std::function<void(pid_t process, int signal)>;
   using Processes = std::vector<const ProcessTree*>;
@@ -30,8 +30,9 @@ class StopSequence {
   static constexpr Duration kReactionTime = Duration::Millis(300);
 
   // `commands` contains the command, or the processes that replaced it, while they run. It must
-  // outlive this object.
-  StopSequence(const std::set<pid_t>* commands, int signal, Send send);
+  // outlive this object. An orphan without the port that may be about to exit by itself gets the
+  // signal only after `finish_time`.
+  StopSequence(const std::set<pid_t>* commands, int signal, Duration finish_time, Send send);
 
   void Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
   void Step(const ProcessTrees& trees, TimePoint now);
@@ -47,13 +48,15 @@ class StopSequence {
   Processes Targets(const ProcessTrees& trees) const;
   void AddTarget(const ProcessTree& process, Processes* targets) const;
   void AddChildTargets(const ProcessTree& parent, Processes* targets) const;
+  bool IsDue(const ProcessTree& target, Duration waited) const;
   void SignalOnce(const ProcessTree& process);
 
   const std::set<pid_t>* commands_;
   const int signal_;
+  const Duration finish_time_;
   const Send send_;
-  std::set<pid_t> initial_;   // existed when the stop began
-  std::set<pid_t> servers_;   // have used the port since then
+  std::set<pid_t> initial_;   // existed before the signal to their ancestor
+  std::set<pid_t> servers_;   // have used the port during the stop
   std::set<pid_t> wrappers_;  // the ancestors of servers
   std::set<pid_t> signalled_;
   std::map<pid_t, TimePoint> target_since_;

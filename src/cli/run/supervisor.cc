@@ -126,13 +126,13 @@ void Supervisor::Launch(const Result<Address>& host) {
                  "stop it first, or choose another port; 'sudo ss -tlpn' shows the process"},
                 kError);
   }
-  const int error =
-      program_.Start(loop_,
-                     {plan_.command, signals_.blocked_before(), plan_.port, StopSignal(SIGTERM),
-                      plan_.stop_timeout, notifications_.Open(),
-                      [this](const std::string& line) { output_->Talk(TerminalSafe(line)); }},
-                     {[this](const ChildProgram::End& end) { HandleEnd(end); },
-                      [this](const ChildProgram::End& end) { Close(end.reason); }});
+  const int error = program_.Start(
+      loop_,
+      {plan_.command, signals_.blocked_before(), plan_.port, AnyHasPort(sockets_, plan_.port),
+       StopSignal(SIGTERM), plan_.stop_timeout, notifications_.Open(),
+       [this](const std::string& line) { output_->Talk(TerminalSafe(line)); }},
+      {[this](const ChildProgram::End& end) { HandleEnd(end); },
+       [this](const ChildProgram::End& end) { Close(end.reason); }});
   notifications_.Trust(program_.id());
   // Commands of checks must not get them.
   for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);

@@ -15,6 +15,7 @@ class StopSequenceTest : public testing::Test {
   using Cause = StopSequence::Cause;
   using Ids = std::vector<pid_t>;
   static constexpr pid_t kCommand = 10;
+  static constexpr Duration kFinishTime = Duration::Seconds(5);
 
   static ProcessTree Plain(pid_t id, ProcessTrees children = {}) {
     return {.id = id, .children = std::move(children)};
@@ -42,7 +43,8 @@ class StopSequenceTest : public testing::Test {
   TimePoint now_;
   std::set<pid_t> commands_ = {kCommand};
   Ids signalled_;
-  StopSequence stop_{&commands_, SIGTERM, [this](pid_t id, int) { signalled_.push_back(id); }};
+  StopSequence stop_{&commands_, SIGTERM, kFinishTime,
+                     [this](pid_t id, int) { signalled_.push_back(id); }};
 };
 
 TEST_F(StopSequenceTest, EachGenerationGetsTheSignalOnceAndAlone) {
@@ -58,6 +60,15 @@ TEST_F(StopSequenceTest, AForwardedSignalIsNotRepeated) {
   Begin({Plain(kCommand, {Server(11), WithHandler(20), Plain(21)})});
   EXPECT_EQ(AfterOrphaning({WithHandler(11), WithHandler(20), Plain(21)}), Ids{});
   EXPECT_EQ(AfterOrphaning({WithHandler(20), Plain(21)}), Ids{21});
+}
+
+TEST_F(StopSequenceTest, WorkersLoggersAndCleanupJobsGetTimeToFinish) {
+  const ProcessTree logger = {.id = 21, .reads_pipe = true};
+  Begin({Plain(kCommand, {Server(11), WithHandler(20), logger})});
+  const ProcessTrees orphans = {WithHandler(20), logger, Plain(22)};
+  EXPECT_EQ(AfterOrphaning(orphans), Ids{});
+  stop_.Step(orphans, now_ + kFinishTime);
+  EXPECT_EQ(signalled_, (Ids{20, 21, 22}));
 }
 
 TEST_F(StopSequenceTest, TheSidecarOfAServerWithoutAWrapperIsStopped) {
@@ -78,7 +89,7 @@ TEST_F(StopSequenceTest, TheWorkersOfACrashedMasterAreSignalledAtOnce) {
 }
 
 TEST_F(StopSequenceTest, ASignalFromTheTerminalIsNotRepeated) {
-  EXPECT_EQ(Begin({Plain(kCommand, {Server(11)})}, Cause::kTerminal), Ids{});
+  EXPECT_EQ(Begin({Plain(kCommand, {Server(11)})}, Cause::kGroupSignal), Ids{});
   EXPECT_EQ(AfterOrphaning({Server(11)}), Ids{});
 }
 
