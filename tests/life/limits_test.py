@@ -204,6 +204,28 @@ class LimitsTest(RackTest):
         assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
         assert "like IP addresses: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr
 
+    def test_a_feed_does_not_wait_for_an_inherited_lock(self):
+        host = self.rack.add()
+        host.flags = []
+        host.start()
+        host.get("/v1/services/web:80", "PUT", "{}")
+        path = f"{self.rack.folder}/hosts"
+        feed = host.command(f"feed hosts --service web --once --to {path}")
+        printed = subprocess.check_output(["flock", path, *feed], stderr=subprocess.STDOUT,
+                                          text=True, timeout=DEADLINE)
+        assert printed == f"{path}: 1 instance is up\n", printed
+
+    def test_a_feed_orders_haproxy_servers_independently_of_their_ids(self):
+        host = self.rack.add()
+        host.flags = []
+        host.start()
+        path = f"{self.rack.folder}/web.cfg"
+        for port in (83, 82, 81, 84):
+            host.get(f"/v1/services/web:{port}", "PUT", "{}")
+            host.says(f"feed haproxy --service web --once --to {path}", 0)
+        servers = [line.rpartition(":")[2] for line in read(path).splitlines()[2:]]
+        assert servers == ["81 id 3", "82", "83 id 1", "84"], servers
+
     def test_a_hosts_file_warns_about_names_that_differ_only_in_case(self) -> None:
         first, second = self.rack.start(2)
         # 'N2' has the same address as the member 'n2', so it changes no lookup.

@@ -60,19 +60,21 @@ std::string SlotLines(const std::string& service, const std::vector<const Instan
   return text;
 }
 
+// The order is the same on every load balancer, because HAProxy's default hash type depends on it.
 // A server has an `id` only if its number differs from its position.
 std::string NamedServerLines(const std::vector<const Instance*>& up, const ServerNumbers& numbers) {
   std::set<std::string> names;
-  std::map<size_t, std::string> lines;
+  std::set<size_t> listed;
+  std::string text;
   std::string duplicates;  // of an address
   for (const Instance* each : up) {
     const std::string line = ServerLine(HaproxyName(*each, &names), *each);
-    if (!lines.emplace(numbers.Of(each->address), line).second) duplicates += line + "\n";
-  }
-  std::string text;
-  size_t position = 0;
-  for (const auto& [number, line] : lines) {
-    text += line + (number == ++position ? "" : " id " + std::to_string(number)) + "\n";
+    const size_t number = numbers.Of(each->address);
+    if (listed.insert(number).second) {
+      text += line + (number == listed.size() ? "" : " id " + std::to_string(number)) + "\n";
+    } else {
+      duplicates += line + "\n";
+    }
   }
   return text + duplicates;
 }
@@ -86,7 +88,7 @@ void ReadServerNumber(const std::string& backend, absl::string_view line, Server
   const bool has_id = words[words.size() - 2] == "id";
   size_t number = 0;
   if (!absl::SimpleAtoi(has_id ? words.back() : absl::StripPrefix(words[1], backend), &number))
-    number = numbers->highest() + 1;
+    number = numbers->size() + 1;
   numbers->Set(*address, number);
 }
 

@@ -24,6 +24,7 @@ class ServerNumbers {
   // 0 if the address has no number.
   size_t Of(const Address& address) const;
   bool IsTaken(size_t number) const { return addresses_.contains(number); }
+  size_t size() const { return numbers_.size(); }
   size_t highest() const { return addresses_.empty() ? 0 : addresses_.rbegin()->first; }
 
  private:

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
@@ -127,6 +128,22 @@ std::optional<Failure> Overwrite(const std::string& path, std::string_view text)
   return CannotWrite(path, errno);
 }
 
+// Whether this process has inherited a lock on `path`, as in `flock FILE muster feed ...`.
+bool HasInheritedLock(const std::filesystem::path& path) {
+  std::error_code error;
+  for (const auto& each : std::filesystem::directory_iterator("/proc/self/fd", error)) {
+    int fd = -1;
+    if (!absl::SimpleAtoi(each.path().filename().string(), &fd)) continue;
+    // The feed's own descriptors have FD_CLOEXEC.
+    if (fcntl(fd, F_GETFD) != 0 || !std::filesystem::equivalent(each, path, error)) continue;
+    std::ifstream info(absl::StrCat("/proc/self/fdinfo/", fd));
+    for (std::string word; info >> word;) {
+      if (word == "FLOCK") return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<std::optional<std::string>> ReadTarget(const std::string& path) {
@@ -158,7 +175,7 @@ TargetLock::TargetLock(const std::string& path) {
     const int fd = open(each.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) continue;
     descriptors_.push_back(fd);
-    is_busy_ = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    is_busy_ = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && !HasInheritedLock(each);
     if (is_busy_) return;
   }
 }
