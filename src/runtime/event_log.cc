@@ -9,6 +9,7 @@
 #include "src/base/secret_text.h"
 #include "src/base/strings.h"
 #include "src/base/time.h"
+#include "src/runtime/programs/descriptors.h"
 #include "src/wire/codec.h"
 
 namespace muster::runtime {
@@ -222,7 +223,10 @@ void LogStranger(const Address& address, uint64_t count, std::string_view why) {
   LogWarning(FormatStranger(address, count, why));
 }
 
-void SetLogSink(LogSink* sink) { log_sink = sink; }
+void SetLogSink(LogSink* sink) {
+  log_sink = sink;
+  SetUnreadPipeLog([](const char* detail) { LogWarning(DetailLine("job.output_closed", detail)); });
+}
 
 void Log(LogLevel level, std::string_view line) {
   if (IsWanted(level)) log_sink->Write(level, line);

@@ -93,6 +93,18 @@ class EndingsTest(RackTest):
         until(lambda: [kind for kind in kinds if read(f"{self.rack.folder}/{kind}.done")], kinds)
         until(readers, 0)
 
+    def test_a_background_job_without_a_reader_causes_a_warning(self):
+        host = self.rack.add()
+        host.namespace += ["unshare", "-m", "sh", "-c",
+                           'mount --bind /dev/null /bin/cat && exec "$@"', "sh"]
+        peers = f"exec:sleep 300 2>&1 & echo {host.ip}"
+        host.flags = [f"--join={peers}"]
+        host.start()
+        until(lambda: host.log().count("event=job.output_closed"), 1)
+        join = subprocess.run([*host.namespace, *host.command("join", peers)], text=True,
+                              capture_output=True, timeout=DEADLINE, check=False)
+        assert "warning: cannot start 'cat'" in join.stderr, join.stderr
+
     def test_a_time_limit_kills_the_session(self):
         self.start(HANG, limit="3s")
         self.assert_killed(*KINDS)

@@ -121,13 +121,18 @@ bool TakeOutput(const ShellCommand& command, int output) {
 // would otherwise raise SIGPIPE.
 void ReleaseOutput(int output) {
   char byte = 0;
-  if (read(output, &byte, 1) != 0 && fork() == 0) {
+  const bool has_job = read(output, &byte, 1) != 0;
+  const pid_t reader = has_job ? fork() : -1;
+  if (has_job && reader < 0) runtime::WarnOfUnreadPipe();
+  if (reader == 0) {
     setsid();
     fcntl(output, F_SETFL, 0);
     dup2(output, STDIN_FILENO);
     dup2(open("/dev/null", O_WRONLY), STDOUT_FILENO);
-    close_range(STDERR_FILENO, ~0U, 0);
+    close_range(STDERR_FILENO + 1, ~0U, 0);
+    fcntl(STDERR_FILENO, F_SETFD, FD_CLOEXEC);
     execlp("cat", "cat", nullptr);
+    runtime::WarnOfUnreadPipe();
     _exit(kNoShell);
   }
   close(output);

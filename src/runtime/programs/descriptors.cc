@@ -7,11 +7,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdio>
 #include <cstring>
 #include <vector>
 
 namespace muster::runtime {
 namespace {
+
+void (*unread_pipe_log)(const char* detail) = nullptr;
 
 // Without /proc, each number up to this one is tried. The limit of a container can be a billion.
 constexpr rlim_t kTriedMax = 65'536;
@@ -63,6 +66,16 @@ void CloseOwnDescriptors(int kept) {
   ForEachDescriptor([kept](int fd) {
     if (fd > STDERR_FILENO && fd != kept && std::ranges::find(given, fd) == given.end()) close(fd);
   });
+}
+
+void SetUnreadPipeLog(void (*log)(const char* detail)) { unread_pipe_log = log; }
+
+void WarnOfUnreadPipe() {
+  constexpr char kDetail[] =
+      "cannot start 'cat' to discard the output of a command's background job, so the job receives "
+      "SIGPIPE when it prints; redirect its output, as in 'job >/dev/null 2>&1 &'";
+  if (unread_pipe_log != nullptr) return unread_pipe_log(kDetail);
+  dprintf(STDERR_FILENO, "warning: %s\n", kDetail);
 }
 
 }  // namespace muster::runtime

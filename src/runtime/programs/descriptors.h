@@ -15,4 +15,9 @@ void CloseOwnDescriptorsOnExec();
 // For a child, between vfork and exec: closes them now, except for `kept` and the standard streams.
 void CloseOwnDescriptors(int kept);
 
+// Warns that nothing reads the pipe that a background job has inherited. The warning goes to
+// standard error, unless a log was set before the second thread started.
+void WarnOfUnreadPipe();
+void SetUnreadPipeLog(void (*log)(const char* detail));
+
 }  // namespace muster::runtime

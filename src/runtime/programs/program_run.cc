@@ -6,11 +6,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
+#include "src/runtime/programs/descriptors.h"
 #include "src/runtime/programs/environment.h"
 
 namespace muster::runtime {
@@ -32,16 +34,24 @@ bool HasWriter(int pipe) {
 // A background job gets SIGPIPE if nothing reads the pipes that it has inherited. This command
 // takes over both (`data` can be -1), and leaves a `cat` on each until its last writer is gone. The
 // job thus costs this process no descriptor or time, and can outlive it. `cat` ignores SIGTERM, so
-// that a job can still print while systemd stops it.
+// that a job can still print while systemd stops it. A trial run of `cat` provides the exit code.
 Child::Order DiscardOutput(int output, int data) {
   const std::vector<std::string> run = {
       "/bin/sh", "-c",
-      absl::StrCat("trap '' TERM; cd /; PATH=/bin:$PATH; exec 3<&0 2>/dev/null; cat <&3 >&2 &",
+      absl::StrCat("trap '' TERM; cd /; PATH=/bin:$PATH; exec 3<&0 2>/dev/null; "
+                   "cat /dev/null >&2 || exit; cat <&3 >&2 &",
                    data >= 0 ? " cat <&1 >&2 &" : "")};
   for (const int pipe : {output, data}) {
     if (pipe >= 0) fcntl(pipe, F_SETFL, 0);  // `cat` needs blocking reads
   }
   return {run[0], run, EnvironmentOfCommand(run), {output, data, -1}};
+}
+
+// Warns only at the first of consecutive failures, because a health check repeats.
+void CheckReader(const Child::End& end) {
+  static std::atomic<bool> had_failed = false;
+  const bool has_failed = end.start_error != 0 || end.exit_code != 0 || end.signal != 0;
+  if (!had_failed.exchange(has_failed) && has_failed) WarnOfUnreadPipe();
 }
 
 }  // namespace
@@ -72,7 +82,7 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   order.kills_orphans = kills_orphans_;
   order.error = OpenPipes(&order.streams);
   if (order.error == 0 && input < 0) order.error = EMFILE;
-  const auto report = [this](const Child::End&) {
+  const auto report = [this] {
     if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
     if (data_fd_ >= 0) close(std::exchange(data_fd_, -1));
     ticks_.reset();
@@ -83,9 +93,13 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   child_.Start(loop, std::move(order), [this, loop, report](const Child::End& end) {
     Finish(end);
     const bool has_job = result_.start_error == 0 && (HasWriter(output_fd_) || HasWriter(data_fd_));
-    if (!has_job) return report(end);
+    if (!has_job) return report();
     child_.Start(loop, DiscardOutput(std::exchange(output_fd_, -1), std::exchange(data_fd_, -1)),
-                 report);
+                 [report, was_killed = end.signal != 0](const Child::End& reader) {
+                   if (!was_killed)
+                     CheckReader(reader);  // otherwise, its children may just be exiting
+                   report();
+                 });
     end_ms_ = uv_now(loop) + kReaderStartMsMax;
     ticks_->Repeat(kPauseMs, [this] {
       if (ticks_->now_ms() >= end_ms_) Kill();
