@@ -16,6 +16,7 @@ Level LevelOf(const Attributes& attributes) {
     return Level::kFirst;
   }
   if (version.starts_with("0.11.") || version.starts_with("0.12.")) return Level::kFifth;
+  if (version.starts_with("0.13.")) return Level::kSixth;
   const bool is_before_0_10 = version.size() > 3 && version.starts_with("0.") && version[3] == '.';
   if (!is_before_0_10) return version.starts_with("0.10.") ? Level::kFourth : kOwnLevel;
   return version[2] < '8' ? Level::kSecond : Level::kThird;

@@ -10,15 +10,16 @@
 namespace muster::wire {
 
 enum class Level : uint8_t {
-  kFirst = 1,   // drops a packet with an unknown reason or note
-  kSecond = 2,  // says which run a sealed packet is for; opens nonces that vary
-  kThird = 3,   // makes a member's new set of services from the old set and a change
-  kFourth = 4,  // knows services with an address of their own, bundles of events, and queries
-  kFifth = 5,   // compares marks as a tree, and needs no removal for the services of a dead member
-  kSixth = 6,   // keeps removals of retained values, and says whether its set is complete
+  kFirst = 1,    // drops a packet with an unknown reason or note
+  kSecond = 2,   // says which run a sealed packet is for; opens nonces that vary
+  kThird = 3,    // makes a member's new set of services from the old set and a change
+  kFourth = 4,   // knows services with an address of their own, bundles of events, and queries
+  kFifth = 5,    // compares marks as a tree, and needs no removal for the services of a dead member
+  kSixth = 6,    // keeps removals of retained values, and says whether its set is complete
+  kSeventh = 7,  // reads which service instances stay listed while they are down
 };
 // The level of this version. Later versions count as this, too.
-inline constexpr Level kOwnLevel = Level::kSixth;
+inline constexpr Level kOwnLevel = Level::kSeventh;
 
 // Unknown attributes have the lowest level.
 Level LevelOf(const Attributes& attributes);

@@ -100,9 +100,11 @@ TEST_F(NodeVersionsTest, LevelsBeginWithVersions080And0100) {
     run(version);
     EXPECT_EQ(level(), wire::Level::kFifth) << version;
   }
-  for (const char* version : {"0.13.0", "0.70.1", "0.110.0", "1.0.0"}) {
+  run("0.13.0");
+  EXPECT_EQ(level(), wire::Level::kSixth);
+  for (const char* version : {"0.14.0", "0.70.1", "0.110.0", "1.0.0"}) {
     run(version);
-    EXPECT_EQ(level(), wire::Level::kSixth) << version;
+    EXPECT_EQ(level(), wire::Level::kSeventh) << version;
   }
   run("0.7.1", wire::State::kSuspect);
   run("0.7.1", wire::State::kFailed);
