@@ -10,6 +10,10 @@ inline constexpr char kMemberLeft[] = "the member left";
 inline constexpr char kUnchecked[] = "not checked yet";
 // Why a service is down that was taken from the list.
 inline constexpr char kServiceRemoved[] = "it was removed";
+// The prefixes of the last reason that `muster run` reports. The agent recognizes them, so they
+// must not change. A separate field would be rejected by agents before 0.14.0.
+inline constexpr char kApplicationFailed[] = "the application failed ";
+inline constexpr char kApplicationStopped[] = "the application stopped ";
 
 // Why a service is draining. ": " and the operator's text can follow.
 inline constexpr char kInMaintenance[] = "maintenance";

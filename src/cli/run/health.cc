@@ -42,7 +42,11 @@ void Health::Close() {
 
 void Health::Take(const runtime::CheckResult& result) {
   if (!has_answered_ && !result.is_well()) return WarnOfSilence(result);
-  if (result.is_well() == is_well_) return;
+  // The reason can change while the instance stays down.
+  if (result.is_well() == is_well_) {
+    if (!is_well_) changed_(result.reason);
+    return;
+  }
   is_well_ = result.is_well();
   if (!is_well_) {
     Warn(plan_->service + " is down: " + result.reason, FindCause(result), result);

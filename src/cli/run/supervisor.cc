@@ -21,6 +21,7 @@
 #include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
 #include "src/model/service_fields.h"
+#include "src/model/service_reasons.h"
 #include "src/runtime/checks/listeners.h"
 #include "src/runtime/programs/program_check.h"
 
@@ -66,6 +67,11 @@ std::vector<OptionDef> RunDefs(RunOptions* values) {
 }
 
 constexpr int kError = static_cast<int>(ExitCode::kError);
+
+std::string FinalReason(const ChildProgram::End& end, bool has_failed) {
+  return (has_failed ? model::kApplicationFailed : model::kApplicationStopped) +
+         ("with " + end.reason);
+}
 
 // `number`: the errno of the try to start it.
 Error WhyNotStarted(const std::string& program, int number) {
@@ -132,7 +138,7 @@ void Supervisor::Launch(const Result<Address>& host) {
        StopSignal(SIGTERM), plan_.stop_timeout, notifications_.Open(),
        [this](const std::string& line) { output_->Talk(TerminalSafe(line)); }},
       {[this](const ChildProgram::End& end) { HandleEnd(end); },
-       [this](const ChildProgram::End& end) { Close(end.reason); }});
+       [this](const ChildProgram::End& end) { Close(FinalReason(end, false)); }});
   notifications_.Trust(program_.id());
   // Commands of checks must not get them.
   for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);
@@ -213,12 +219,14 @@ void Supervisor::HandleEnd(const ChildProgram::End& end) {
   exit_code_ = own_exit_ ? static_cast<int>(*own_exit_) : end.exit_code;
   constexpr char kStayInFront[] =
       "run the program in the foreground, for example nginx with -g 'daemon off;'";
+  std::string reason = FinalReason(end, end.exit_code != 0);
   if (end.exit_code == 0 && !is_stopping_) {
     if (was_port_free_ && !runtime::Listeners::OfThisHost().On(plan_.port).empty()) {
       exit_code_ = static_cast<int>(output_->Fail(
           {errors::kCommandFailed, "the program of " + plan_.service + " went to the background",
            "it is still listening on its port, but is not available as a service in the cluster",
            std::string("stop it, then ") + kStayInFront}));
+      reason = std::string(model::kApplicationFailed) + "to stay in the foreground";
     } else if (!health_.has_answered()) {
       output_->Talk("warning: the program exited before " + plan_.service +
                     " was up; if it went to the background, " + kStayInFront);
@@ -230,7 +238,7 @@ void Supervisor::HandleEnd(const ChildProgram::End& end) {
   if (std::exchange(is_stopping_, true)) {
     return program_.Request(ReaperRequest::kStop, StopSignal(SIGTERM));
   }
-  registration_.End(end.reason);
+  registration_.End(reason);
   // The starter of a daemon exits with 0, and so does nginx's old master after an upgrade.
   program_.Request(end.exit_code == 0 ? ReaperRequest::kDetach : ReaperRequest::kStopAfterCrash,
                    StopSignal(SIGTERM));

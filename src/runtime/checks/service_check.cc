@@ -22,15 +22,21 @@ constexpr Duration kConfirmAfter = Duration::Seconds(1);
 // A failed command waits this long for its cause.
 constexpr uint64_t kCausePatienceMs = 1000;
 
+// Names the health check, because a bare "exit code 1" could also be that of the application.
+std::string ReasonOfRun(const ProgramRun::Result& run) {
+  const bool is_sentence = run.problem.starts_with("it ");
+  return "the health check " + (is_sentence ? run.problem.substr(3) : "failed with " + run.problem);
+}
+
 CheckResult ResultOfRun(const ProgramRun::Result& run) {
   using Kind = CheckResult::Kind;
   if (run.problem.empty()) return {};
   if (run.start_error != 0 && !run.is_late) {
-    return {Kind::kSystemError, run.problem, run.start_error};
+    return {Kind::kSystemError, ReasonOfRun(run), run.start_error};
   }
   const Kind other = run.is_late ? Kind::kTimedOut : Kind::kOther;
   return {.kind = run.exit_code != 0 ? Kind::kExitCode : other,
-          .reason = run.problem,
+          .reason = ReasonOfRun(run),
           .number = run.exit_code,
           .output = run.output,
           .lacks_datastore = run.lacks_datastore};

@@ -129,7 +129,7 @@ TEST_F(SupervisorTest, TheServiceLivesAsLongAsItsProgram) {
   ASSERT_TRUE(UntilLog(1));
   Touch("end");
   ASSERT_TRUE(UntilLog(3));
-  EXPECT_EQ(agent_->log, (Strings{kUp, Down("exit code 3"), "gone"}));
+  EXPECT_EQ(agent_->log, (Strings{kUp, Down("the application failed with exit code 3"), "gone"}));
   EXPECT_EQ(Finish(), 3);
   EXPECT_EQ(messages_, "");
 }
@@ -140,7 +140,7 @@ TEST_F(SupervisorTest, ASignalEndsTheProgram) {
   ASSERT_TRUE(UntilLog(1));
   Touch("end");
   ASSERT_TRUE(UntilLog(3));
-  EXPECT_EQ(agent_->log[1], Down("signal 9 (SIGKILL)"));
+  EXPECT_EQ(agent_->log[1], Down("the application failed with signal 9 (SIGKILL)"));
   EXPECT_EQ(Finish(), 128 + SIGKILL);
 }
 
@@ -152,9 +152,11 @@ TEST_F(SupervisorTest, TheServiceFollowsItsCheck) {
   ASSERT_TRUE(UntilLog(2));
   Touch("up");
   ASSERT_TRUE(UntilLog(3));
-  EXPECT_EQ(agent_->log,
-            (Strings{kUp, Down("exit code 1"), R"(?update=1 {"check":"","status":"up"})"}));
-  EXPECT_EQ(messages_, "warning: web:8080 is down: exit code 1\nweb:8080 is up\n");
+  EXPECT_EQ(agent_->log, (Strings{kUp, Down("the health check failed with exit code 1"),
+                                  R"(?update=1 {"check":"","status":"up"})"}));
+  EXPECT_EQ(
+      messages_,
+      "warning: web:8080 is down: the health check failed with exit code 1\nweb:8080 is up\n");
   Touch("end");
   EXPECT_EQ(Finish(), 0);
 }
@@ -170,7 +172,8 @@ TEST_F(SupervisorTest, DrainsBeforeTheProgramGetsTheSignal) {
   ASSERT_TRUE(UntilLog(2));
   Touch("end");
   ASSERT_TRUE(UntilLog(4));
-  EXPECT_EQ(agent_->log, (Strings{kUp, kDraining, Down("exit code 7"), "gone"}));
+  EXPECT_EQ(agent_->log,
+            (Strings{kUp, kDraining, Down("the application stopped with exit code 7"), "gone"}));
   EXPECT_EQ(Finish(), 7);
 }
 
@@ -186,7 +189,8 @@ TEST_F(SupervisorTest, TheStopSignalComesAfterTheDrain) {
     ASSERT_TRUE(UntilLog(2));
     Touch("end");
     ASSERT_TRUE(UntilLog(4));
-    EXPECT_EQ(agent_->log, (Strings{kUp, kDraining, Down("exit code 7"), "gone"}));
+    EXPECT_EQ(agent_->log,
+              (Strings{kUp, kDraining, Down("the application stopped with exit code 7"), "gone"}));
     EXPECT_EQ(Finish(), 7);
   }
 }
@@ -256,8 +260,9 @@ TEST_F(SupervisorTest, AServiceThatSomebodyRemovedComesBack) {
   ASSERT_TRUE(UntilLog(3));
   agent_->status = 200;
   ASSERT_TRUE(UntilLog(4));
-  EXPECT_EQ(agent_->log[3],
-            R"(?hold=1 {"tags":{"role":"a"},"check":"","status":"down","reason":"exit code 1"})");
+  EXPECT_EQ(
+      agent_->log[3],
+      R"(?hold=1 {"tags":{"role":"a"},"check":"","status":"down","reason":"the health check failed with exit code 1"})");
   Touch("end");
   EXPECT_EQ(Finish(), 0);
 }
@@ -350,7 +355,7 @@ TEST_F(SupervisorTest, SaysWhyAProgramIsNotUp) {
   Touch("end");
   EXPECT_EQ(Finish(), 0);
   EXPECT_NE(messages_.find("web:8080 is not up yet: the health check 'exec:exit 9' at "
-                           "127.0.0.1:8080 reports 'exit code 9'"),
+                           "127.0.0.1:8080 reports 'the health check failed with exit code 9'"),
             std::string::npos)
       << messages_;
   EXPECT_EQ(agent_->log, Strings{});
@@ -363,8 +368,9 @@ TEST_F(SupervisorTest, TheOutputOfACheckStaysWithItsUser) {
   ASSERT_TRUE(UntilLog(1));
   std::filesystem::remove(folder_ + "/up");
   ASSERT_TRUE(UntilLog(2));
-  EXPECT_EQ(agent_->log[1], Down("exit code 1"));
-  EXPECT_TRUE(messages_.ends_with("is down: exit code 1\n  the check printed: far behind?\n"))
+  EXPECT_EQ(agent_->log[1], Down("the health check failed with exit code 1"));
+  EXPECT_TRUE(messages_.ends_with(
+      "is down: the health check failed with exit code 1\n  the check printed: far behind?\n"))
       << messages_;
   Touch("end");
   EXPECT_EQ(Finish(), 0);

@@ -163,7 +163,7 @@ TEST_F(ServiceCheckTest, ACommandSaysItByItsExitCode) {
   char path[] = "/tmp/muster-check-XXXXXX";
   const std::string folder = mkdtemp(path);
   Start("exec:test -e " + folder + "/well || exit 3", Address());
-  EXPECT_EQ(Next(), "exit code 3");
+  EXPECT_EQ(Next(), "the health check failed with exit code 3");
   std::ofstream(folder + "/well") << "x";
   EXPECT_TRUE(loop_.RunUntil([&] { return results_.back().empty(); })) << results_.back();
   std::filesystem::remove_all(folder);
@@ -171,7 +171,7 @@ TEST_F(ServiceCheckTest, ACommandSaysItByItsExitCode) {
 
 TEST_F(ServiceCheckTest, AResultHasTheOutputBesideItsReason) {
   Start("exec:echo out; echo err >&2; exit 4", Address());
-  EXPECT_EQ(Next(), "exit code 4");
+  EXPECT_EQ(Next(), "the health check failed with exit code 4");
   EXPECT_EQ(last_.kind, CheckResult::Kind::kExitCode);
   EXPECT_EQ(last_.number, 4);
   EXPECT_EQ(last_.output, "out\nerr\n");
@@ -185,7 +185,8 @@ TEST_F(ServiceCheckTest, OnlyThreeBadAnswersInARowCount) {
   Start("exec:cd " + folder + "; read code < codes; sed -i 1d codes; exit ${code:-0}", Address());
   EXPECT_TRUE(loop_.RunUntil([&] { return results_.size() >= 5; }));
   results_.resize(5);
-  EXPECT_EQ(results_, (std::vector<std::string>{"", "", "exit code 5", "exit code 6", ""}));
+  EXPECT_EQ(results_, (std::vector<std::string>{"", "", "the health check failed with exit code 5",
+                                                "the health check failed with exit code 6", ""}));
   std::filesystem::remove_all(folder);
 }
 
@@ -204,7 +205,7 @@ TEST_F(ServiceCheckTest, AClosedPortCountsAtOnceAndAHurriedCheckFindsIt) {
 
 TEST_F(ServiceCheckTest, ACommandThatHangsIsKilled) {
   Start("exec:sleep 1000", Address(), Duration::Millis(1));
-  EXPECT_EQ(Next(), "it did not end within 1.000s and was killed");
+  EXPECT_EQ(Next(), "the health check did not end within 1.000s and was killed");
 }
 
 // The process between the test and the command is what gets killed.
