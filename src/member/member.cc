@@ -82,7 +82,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   Hooks hooks = make_hooks();
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
       &folder_, identity_->record.id(), first_address_, std::move(hooks.on_service_change),
-      std::move(hooks.on_services_moved), settings_.serves_host});
+      std::move(hooks.on_services_moved), settings_.serves_host, settings_.options.tombstone_for});
   add_facts_ = std::move(hooks.add_facts);
   cluster_change_ = std::move(hooks.cluster_change);
   const bool is_confined = hooks.user_events.is_confined;

@@ -6,6 +6,7 @@ import sys
 
 from rack import DEADLINE
 from rack import RackTest
+from rack import ReleasedTest
 from rack import meet
 from rack import read
 from rack import stays
@@ -15,6 +16,7 @@ from tests.harness import timing
 PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
 LAG = "s behind"
 SECRET = "hunter2"
+CHECK_EXIT = "the health check failed with exit code"
 
 
 def write(path, text, mode=0o644):
@@ -59,16 +61,98 @@ def logged(host, service):
             if "service.down" in line and f"service={service}:8080" in line]
 
 
+def failing(host):
+    services = host.get("/v1/services").get("services", [])
+    return sorted(each["service"] for each in services if each.get("failing"))
+
+
+def restart_an_hour_later(host):
+    host.stop()
+    saved = json.loads(read(f"{host.data}/services.json"))
+    for each in saved["services"]:
+        each["since_us"] -= 3600 * 10**6
+    write(f"{host.data}/services.json", json.dumps(saved), 0o600)
+    host.start()
+
+
+def run_until_told(host, service, code):
+    """Returns the process, and a function that makes the application exit with this code."""
+    gate = f"{host.rack.folder}/{service}"
+    process = host.spawn(*host.command(f"run --service {service} --check exec:true -- sh -c"),
+                         f"until test -e {gate}; do sleep 0.1; done; exit {code}")
+    host.says(f"services {service.split(':')[0]}", 0, "1 up")
+    return process, lambda: (write(gate, ""), process.wait())
+
+
+class OlderDownServicesTest(ReleasedTest):
+    def test_broken_instances_beside_an_older_agent_and_after_a_rollback(self):
+        new, old = self.rack.add(), self.rack.add()
+        old.program = self.level_5_release
+        for host in (new, old):
+            host.start()
+        meet(self.rack.hosts)
+        new.get("/v1/services/db:1", "PUT", '{"status": "down", "deregister_after": "30m"}')
+        for host, service in ((new, "new:2"), (old, "old:3")):
+            run_until_told(host, service, 3)[1]()
+        for host in (new, old):
+            until(lambda: sorted(reasons(host)), ["db", "new", "old"])
+        assert failing(new) == ["db", "new"]
+        new.stop()
+        new.program = old.program
+        new.start()
+        until(lambda: sorted(reasons(new)), ["db", "old"])
+        new.program = self.rack.program
+        restart_an_hour_later(new)
+        until(lambda: "service.deregistered service=db:1" in new.log())
+
+
 class DownServicesTest(RackTest):
+    def test_broken_instances_stay_listed_and_stopped_ones_do_not(self):
+        host, = self.rack.start(1)
+        host.offer_web()
+        run_until_told(host, "crash:1", 3)[1]()
+        run_until_told(host, "done:2", 0)[1]()
+        run_until_told(host, "stop:3", 0)[0].terminate()
+        broken = {"web": "connection refused", "crash": "the application failed with exit code 3"}
+        until(lambda: reasons(host), broken | {
+            "done": "the application stopped with exit code 0",
+            "stop": "the application stopped with signal 15 (SIGTERM)"})
+        assert failing(host) == ["crash", "web"]
+        host.says("history -o jsonl", 0, '"failing":true')
+        restart_an_hour_later(host)
+        _, late = self.rack.start(1)
+        until(lambda: reasons(late), broken)
+        assert 'muster_services{status="down"} 2' in late.request("GET", "/metrics").text
+        run_until_told(host, "crash:4", 0)
+        host.says("deregister web:8080", 0)
+        until(lambda: reasons(late), {})
+
+    def test_deregister_after_removes_only_broken_instances(self):
+        host, = self.rack.start(1)
+
+        def put(service, after, **fields):
+            body = json.dumps({"deregister_after": after, **fields})
+            return host.request("PUT", f"/v1/services/{service}", body).status
+
+        for bad in ("soon", "0s", "-1s", "366d", 5):
+            assert put("bad:1", bad) == 400, bad
+        assert put("held:1?hold=1", "1m") == 400
+        assert {put("up:1", "1s"), put("kept:2", "1s"), put("kept:2", "", status="down"),
+                put("later:3", "30m", check="tcp"), put("dead:4", "1s", check="tcp")} == {200}
+        until(lambda: sorted(reasons(host)), ["kept", "later"])
+        restart_an_hour_later(host)
+        until(lambda: sorted(reasons(host)), ["kept"])
+        host.says("services up", 0, "1 up")
+
     def test_the_output_of_a_check_is_only_in_the_log(self):
         host = start_with_checks(self.rack, db=f"exec:{write_probe(self.rack)}")
         other = self.rack.add()
         other.start()
         meet(self.rack.hosts)
-        until(lambda: reasons(other), {"db": "exit code 1"})
+        until(lambda: reasons(other), {"db": f"{CHECK_EXIT} 1"})
         until(lambda: [LAG in line for line in logged(host, "db")], [True])
         stays(lambda: len(logged(host, "db")), 1, seconds=1)
-        host.says("doctor", 3, "services wrong db:8080 is down: exit code 1", "agent's log")
+        host.says("doctor", 3, f"services wrong db:8080 is down: {CHECK_EXIT} 1", "agent's log")
         assert "db:8080" not in other.muster("doctor")
         for each in self.rack.hosts:
             for line in ("doctor", "services", "status", "history"):
@@ -80,7 +164,8 @@ class DownServicesTest(RackTest):
         host = start_with_checks(self.rack, path=f"exec:/no/such --password {SECRET}",
                                  name=f"exec:no-such {SECRET}", quote=f"exec:test {SECRET} -gt 1")
         until(lambda: reasons(host),
-              {"path": "exit code 127", "name": "exit code 127", "quote": "exit code 2"})
+              {"path": f"{CHECK_EXIT} 127", "name": f"{CHECK_EXIT} 127",
+               "quote": f"{CHECK_EXIT} 2"})
         said = host.says("doctor", 3, "there is no program /no/such", "no program no-such in $PATH",
                          "for path:8080: install it")
         until(lambda: "there is no program /no/such" in str(logged(host, "path")))
@@ -108,7 +193,7 @@ class DownServicesTest(RackTest):
         write(f"{host.data}/extended.json", json.dumps(saved), 0o600)
         os.remove(healthy)
         host.start()
-        until(lambda: reasons(host), {"db": "exit code 1"})
+        until(lambda: reasons(host), {"db": f"{CHECK_EXIT} 1"})
 
     def test_the_first_check_after_a_start_is_no_incident(self) -> None:
         gate = write(f"{self.rack.folder}/gate", "exit 0")
@@ -123,7 +208,7 @@ class DownServicesTest(RackTest):
         host.start()
         other.says("history -o jsonl", 0, '"reason":"not checked yet"')
         write(f"{gate}.open", "")
-        said = other.says("history", 0, "went down: exit code 1")
+        said = other.says("history", 0, f"went down: {CHECK_EXIT} 1")
         assert "not checked yet" not in said, said
 
     def test_instances_without_a_check_are_logged_after_a_crash_and_a_reboot(self) -> None:
@@ -161,17 +246,12 @@ class DownServicesTest(RackTest):
         host.says("restart", 0)
         until(lambda: "service.replaced service=web:8080" in host.log())
 
-    def test_instances_that_are_no_longer_listed_count_towards_the_limit(self) -> None:
+    def test_instances_that_have_long_been_down_count_towards_the_limit(self) -> None:
         host, = self.rack.start(1)
         for port in range(9201, 9265):
             host.get(f"/v1/services/p:{port}", "PUT", '{"status": "down"}')
-        host.stop()
-        saved = json.loads(read(f"{host.data}/services.json"))
-        for each in saved["services"]:
-            each["since_us"] -= 3600 * 10**6
-        write(f"{host.data}/services.json", json.dumps(saved), 0o600)
-        host.start()
-        until(lambda: reasons(host), {})
+        restart_an_hour_later(host)
+        host.says("services --status down --expect 64", 0)
         refusal = host.request("PUT", "/v1/services/web:80").text
         assert "that is down (p:9201, " in refusal and "and 59 more" in refusal, refusal
         host.says("doctor", 3, "a limit has been reached: 64 of 64 local services")

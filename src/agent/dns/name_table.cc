@@ -144,7 +144,9 @@ void NameTable::ChangeServer(const api::ServiceInstance& service, Change change)
 }
 
 void NameTable::ChangeServices(const api::ServiceSet& before, const api::ServiceSet& after) {
-  const auto show = [this](const api::ServiceInstance& service, bool is_shown) {
+  const auto show = [this](const api::ServiceInstance& service, bool is_listed) {
+    // An instance that has been down for ten minutes no longer affects any response.
+    const bool is_shown = is_listed && service.listing != model::Listing::kStaysOld;
     ChangeServer(service, [&](Server* server) {
       server->is_shown = is_shown;
       server->weight = service.weight;

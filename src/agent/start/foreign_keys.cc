@@ -160,8 +160,10 @@ constexpr ForeignKeys kCheckKeys[] = {
     {kConsul, "disable_redirects", "", "remove it; health checks never follow redirects"},
     {kConsul,
      "id check_id name notes token service_id alias_node alias_service output_max_size "
-     "success_before_passing failures_before_warning deregister_critical_service_after",
+     "success_before_passing failures_before_warning",
      "", "remove it"},
+    {kConsul, "deregister_critical_service_after", "",
+     "remove it; only a registration through the API can set 'deregister_after'"},
 };
 
 std::string NormalizedKey(std::string_view key) {

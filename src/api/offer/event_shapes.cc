@@ -141,6 +141,7 @@ EventAnswer EventShape(const Backend& backend, const ServiceChange& change) {
   answer.member = MemberOf(backend, service.member);
   answer.service =
       EventService{service.name, ServiceAddress(backend, service).ToString(), service.tags};
+  if (IsFailing(service)) answer.service->failing = true;
   answer.from = change.before ? ServiceStatusName(*change.before) : "";
   answer.to = ServiceStatusName(service.status);
   answer.reason = service.reason;

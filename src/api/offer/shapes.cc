@@ -247,6 +247,10 @@ RowAnswer RowShape(const Backend& backend, const store::PresenceRow& row) {
   return answer;
 }
 
+bool IsFailing(const ServiceInstance& service) {
+  return service.listing != model::Listing::kExpires && service.reason != model::kUnchecked;
+}
+
 Address ServiceAddress(const Backend& backend, const ServiceInstance& service) {
   const std::optional<core::MemberView> view = backend.Find(service.member);
   if (view) return service.At(view->attributes().address);
@@ -267,6 +271,7 @@ ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& servic
   answer.reason = service.reason;
   answer.since = FormatTime(backend.ToUnixMicros(service.since));
   answer.tags = service.tags;
+  if (IsFailing(service)) answer.failing = true;
   if (service.weight != 0) answer.weight = service.weight;
   if (std::string zone = ZoneOfMember(backend, service.member); !zone.empty())
     answer.zone = std::move(zone);

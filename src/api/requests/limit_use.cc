@@ -13,10 +13,12 @@ std::vector<LimitUse> LimitUses(const Context& context) {
   const Backend& backend = context.backend;
   const core::events::Stats events = backend.user_events()->stats();
   const StatusView status = backend.status();
-  // A host may use all of its slots. That is a problem only if unlisted instances occupy some.
+  // A host may use all of its slots. That is a problem only if some have long been down.
   const size_t instances = backend.services()->CountOwn();
   const SharedServices listed = backend.services()->of(backend.self());
-  const bool has_unlisted = instances > (listed == nullptr ? 0 : listed->size());
+  const bool has_dead =
+      listed != nullptr &&
+      std::ranges::count(listed->shape(), model::Listing::kStaysOld, &ServiceInstance::listing) > 0;
   const auto cursors =
       std::ranges::count(backend.user_events()->cursors(), false, &CursorState::is_of_handler);
   const char* const remove_value =
@@ -32,9 +34,9 @@ std::vector<LimitUse> LimitUses(const Context& context) {
        "list the cursors with 'muster cursors list', and remove unused ones with 'muster cursors "
        "remove NAME'"},
       {"services", "local services", instances, ServiceDirectory::kPerHostMax,
-       has_unlisted ? "remove the instances that are down and no longer needed: run 'muster "
-                      "deregister NAME:PORT', or delete their [[service]]"
-                    : ""},
+       has_dead ? "remove the instances that are down and no longer needed: run 'muster "
+                  "deregister NAME:PORT', or delete their [[service]]"
+                : ""},
       {"members", "members", status.up() + status.count(wire::State::kAway), status.members_max,
        "restart all agents with a higher --max-members"},
       {"former_members", "failed or left members (at the limit, the oldest are forgotten early)",

@@ -115,6 +115,25 @@ absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
   return absl::OkStatus();
 }
 
+absl::Status TakeDeregisterAfter(const ServiceRequest& request, bool is_held, Order* order) {
+  constexpr Duration kMin = Duration::Seconds(1);
+  constexpr Duration kMax = Duration::Seconds(int64_t{365} * 24 * 3600);
+  Duration& after = order->deregister_after;
+  if (is_held || request.deregister_after) after = Duration::Zero();
+  const std::string text = request.deregister_after.value_or("");
+  if (text.empty()) return absl::OkStatus();
+  if (is_held) {
+    return Error(errors::kBadField,
+                 "deregister_after: a held service stays registered until its connection closes",
+                 "remove this field, or register the service without hold=1");
+  }
+  if (ParseDuration(text, &after) && after >= kMin && after <= kMax) return absl::OkStatus();
+  return Error(errors::kBadField,
+               absl::StrCat("deregister_after '", text.substr(0, 100),
+                            "' is not a duration from 1s to 365d"),
+               R"(use a value such as "30m", or "" to keep the instance registered)");
+}
+
 // What the request leaves out stays as it is.
 absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
   if (request.tags) {
@@ -149,6 +168,7 @@ absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& 
   model::ServiceAttributes& attributes = order;
   if (holds) attributes = {.ip = order.ip, .every = order.every};
   MUSTER_RETURN_IF_ERROR(TakeRequest(request, &order));
+  MUSTER_RETURN_IF_ERROR(TakeDeregisterAfter(request, holds || order.is_held, &order));
   return order;
 }
 

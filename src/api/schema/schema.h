@@ -29,7 +29,8 @@ struct EventMember {
 struct EventService {
   std::string name, address;
   StringMap tags;
-  MUSTER_JSON_FIELDS(name, address, tags)
+  IfSet<bool> failing = {};  // as in ServiceAnswer
+  MUSTER_JSON_FIELDS(name, address, tags, failing)
 };
 
 // The event "hello" also has the fields of MembersAnswer.

@@ -33,7 +33,8 @@ struct ServiceAnswer {
   std::string json;              // the JSON that was read
   IfSet<std::string> zone = {};  // of its member
   IfSet<int64_t> weight = {};    // for balancers
-  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone, weight)
+  IfSet<bool> failing = {};      // it is down on a live member, and was not stopped
+  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone, weight, failing)
 };
 
 // A later line in the stream that holds a service, with notices=1.
@@ -65,19 +66,20 @@ struct ServicesAnswer {
 // The body of PUT /v1/services/{name}:{port}. What is missing keeps its value, or its default.
 struct ServiceRequest {
   IfSet<StringMap> tags;
-  IfSet<std::string> check;               // tcp, http:/PATH, https:/PATH, or a URL
-  IfSet<std::string> every;               // a duration
-  IfSet<std::string> status;              // up, draining, down; only without a check
-  IfSet<std::string> reason;              // why it is down
-  IfSet<std::string> address = {};        // an IP of its own; empty: that of this host
-  IfSet<std::string> check_host = {};     // for the Host header and the certificate
-  IfSet<std::string> check_ca = {};       // certificates to trust, as PEM text
-  IfSet<bool> check_insecure = {};        // accept any certificate
-  IfSet<std::string> check_status = {};   // such as "200"
-  IfSet<std::string> check_timeout = {};  // a duration
-  IfSet<int64_t> weight = {};             // 1 to 256
+  IfSet<std::string> check;                  // tcp, http:/PATH, https:/PATH, or a URL
+  IfSet<std::string> every;                  // a duration
+  IfSet<std::string> status;                 // up, draining, down; only without a check
+  IfSet<std::string> reason;                 // why it is down
+  IfSet<std::string> address = {};           // an IP of its own; empty: that of this host
+  IfSet<std::string> check_host = {};        // for the Host header and the certificate
+  IfSet<std::string> check_ca = {};          // certificates to trust, as PEM text
+  IfSet<bool> check_insecure = {};           // accept any certificate
+  IfSet<std::string> check_status = {};      // such as "200"
+  IfSet<std::string> check_timeout = {};     // a duration
+  IfSet<int64_t> weight = {};                // 1 to 256
+  IfSet<std::string> deregister_after = {};  // a duration; empty: never
   MUSTER_JSON_FIELDS(tags, check, every, status, reason, address, check_host, check_ca,
-                     check_insecure, check_status, check_timeout, weight)
+                     check_insecure, check_status, check_timeout, weight, deregister_after)
 };
 
 struct MaintenanceRequest {

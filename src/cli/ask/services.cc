@@ -203,7 +203,7 @@ const CommandText kServicesText = {
 has one of these statuses:
   up         it passes its health check
   draining   it responds, but is about to stop or is in maintenance; send it no new clients
-  down       it fails its health check, has exited, or its host is gone; listed for ten minutes
+  down       it fails its health check, has exited, or its host is gone
   unknown    its host runs a later version, and reports a status that this agent does not know
 
 -o name prints each name once. -o address prints only the instances that are up, unless you use

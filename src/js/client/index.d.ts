@@ -29,6 +29,8 @@ export interface Service {
   status: 'up' | 'draining' | 'down' | 'unknown';
   /** Its share of the requests, if it has one. */
   weight?: number;
+  /** It is down on a live member, and was not stopped. */
+  failing?: boolean;
   /** Why it is down, or in maintenance. */
   reason: string;
   since: string;

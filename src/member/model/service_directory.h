@@ -22,17 +22,25 @@
 
 namespace muster::model {
 
+// How long an instance is listed while it is down. The numbers are part of the wire format.
+enum class Listing : uint8_t {
+  kExpires = 0,   // for ten minutes; also the value of every instance that is not down
+  kStays = 1,     // for as long as its member is live and publishes it
+  kStaysOld = 2,  // the same, once the ten minutes have passed; only ServiceTable sets this
+};
+
 // A program that listens on a port of a member, as this agent knows it.
 struct ServiceInstance {
   std::string name;  // of the service, such as "web"
   uint16_t port = 0;
   ServiceStatus status = ServiceStatus::kUp;
-  std::string reason;  // why it is down, such as "exit code 1", or why it is in maintenance
+  std::string reason;  // why it is down or in maintenance
   TimePoint since;     // the last change of its status
   wire::Tags tags;     // of the service, not of the member
   HostId member = {};
   Address ip = {};      // its own, with port 0; unset: it is at the address of its member
   uint16_t weight = 0;  // for balancers; 0: none was given
+  Listing listing = Listing::kExpires;
 
   // Where clients connect.
   Address At(const Address& of_member) const {
@@ -101,8 +109,7 @@ class ServiceDirectory {
 
   virtual ~ServiceDirectory() = default;
 
-  // The services of each member that has any, by member id. Those that went down stay for ten
-  // minutes.
+  // The services of each member that has any, by member id. See Listing for those that are down.
   virtual std::vector<SharedServices> all() const = 0;
   // Null or empty if this member has none.
   virtual SharedServices of(const HostId& member) const = 0;
@@ -124,6 +131,7 @@ class ServiceDirectory {
     std::string reason;                         // of kDown
     bool is_configured = false;                 // it is a [[service]]
     bool is_held = false;  // set by FindOrder(): a process holds it, or is expected to reconnect
+    Duration deregister_after;  // it is removed once it has been down this long; zero: never
 
     ServiceKey key() const { return {name, port, ip}; }
     ServiceInstance ToInstance(TimePoint since, const HostId& member = {}) const {
@@ -136,7 +144,7 @@ class ServiceDirectory {
   // The services of this host with this name and port, whatever their address. Port 0: any.
   virtual std::vector<ServiceKey> FindKeys(const std::string& name, uint16_t port) const = 0;
 
-  // How many services count towards kPerHostMax, including those that are no longer listed.
+  // How many services count towards kPerHostMax.
   virtual size_t CountOwn() const = 0;
 
   // 0: no connection holds the service.

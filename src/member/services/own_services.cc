@@ -11,7 +11,6 @@
 #include "src/base/strings.h"
 #include "src/member/services/error_codes.h"
 #include "src/member/services/service_doctor.h"
-#include "src/member/services/service_table.h"
 #include "src/model/error_codes.h"
 #include "src/model/json.h"
 #include "src/model/service_fields.h"
@@ -31,7 +30,8 @@ using model::kUnchecked;
 using model::ServiceStatus;
 
 constexpr std::array<const char*, 3> kOwnerNames = {"config", "api", "program"};  // by Owner
-constexpr char kGone[] = "the program is gone";
+constexpr char kDisconnected[] = "the process that registered it disconnected";
+constexpr char kNotReconnected[] = "the process that registered it did not reconnect";
 
 // The position of a name in its list; its size if it is not there.
 template <typename Names>
@@ -48,6 +48,11 @@ std::string Clean(std::string reason) {
       reason.begin(), reason.end(),
       [](char c) { return static_cast<uint8_t>(c) < ' ' || c == 0x7f; }, '?');
   return reason;
+}
+
+TimePoint FromSavedTime(int64_t unix_us) {
+  const Duration age = Duration::Micros(runtime::UnixMicrosNow()) - Duration::Micros(unix_us);
+  return runtime::MonotonicNow() - std::max(age, Duration::Zero());
 }
 
 Error InConfigFile(const std::string& service, std::string remedy) {
@@ -120,6 +125,8 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   order.tags = entry.tags;
   order.every = Duration::Millis(entry.every_ms);
   order.weight = WeightOf(entry.weight);
+  order.deregister_after =
+      Duration::Millis(std::max<int64_t>(entry.deregister_after_ms.value_or(0), 0));
   model::Json values = model::ToJson(entry);
   values.erase("weight");  // a saved weight is clamped, not rejected
   const absl::Status read = model::ReadServiceFields(values, model::CheckSource::kApi, &order);
@@ -134,7 +141,7 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   const auto known = services_.find(key);
   const bool is_configured = known != services_.end();
   const bool is_program = owner == static_cast<size_t>(Owner::kProgram);
-  if (is_program && !is_same_run) return;
+  if (is_program && !is_same_run && !entry.failed_us) return;
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
   // What a caller of the API has said of it is nothing to a service of the config file.
   const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
@@ -155,7 +162,8 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   if (!is_configured) {
     own.order = std::move(order);
     own.owner = static_cast<Owner>(owner);
-    own.is_awaited = is_program;
+    own.is_awaited = is_program && !entry.failed_us;
+    if (entry.failed_us) own.failed_at = FromSavedTime(*entry.failed_us);
   }
   own.json = entry.json;
   const bool is_known = status < kStatusNames.size() && (is_same_run || own.order.check.empty());
@@ -163,8 +171,7 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   own.order.reason = is_known ? Clean(entry.reason) : kUnchecked;
   // The saved time belongs to the saved status.
   const bool has_same_status = static_cast<size_t>(own.order.status) == status;
-  const int64_t age_us = has_same_status ? runtime::UnixMicrosNow() - entry.since_us : 0;
-  own.since = runtime::MonotonicNow() - Duration::Micros(std::max<int64_t>(age_us, 0));
+  own.since = has_same_status ? FromSavedTime(entry.since_us) : runtime::MonotonicNow();
 }
 
 void OwnServices::MoveTo(const Address& address) {
@@ -214,7 +221,7 @@ SavedServices OwnServices::saved() const {
   saved.saved_us = runtime::UnixMicrosNow();
   const int64_t offset_us = saved.saved_us - runtime::MonotonicNow().micros();
   for (const auto& [key, own] : services_) {
-    if (own.is_gone()) continue;
+    if (own.is_gone() && !own.has_failed()) continue;
     const Order& order = own.order;
     SavedServices::Entry entry = {order.name,
                                   order.port,
@@ -228,6 +235,10 @@ SavedServices OwnServices::saved() const {
     const model::Json values = model::WriteServiceFields(order);
     model::ReadJson(values, &entry);
     entry.json = own.json;  // ReadJson() has overwritten it
+    if (own.has_failed()) entry.failed_us = own.failed_at.micros() + offset_us;
+    if (order.deregister_after != Duration::Zero()) {
+      entry.deregister_after_ms = order.deregister_after.millis();
+    }
     entry.is_extended = runtime::IsNewKindOfCheck(order.check, order.check_options);
     for (const model::ServiceField& field : model::ServiceFields()) {
       if (field.since != nullptr && values.contains(field.json_key())) entry.is_extended = true;
@@ -307,6 +318,10 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
 
   Own& own = services_[key];
   const bool is_new = !is_known || own.is_gone();
+  if (is_new) {
+    ForgetFailures(key.name);
+    own.since = TimePoint();  // the downtime of its predecessor does not count
+  }
   if (holder != 0 && own.is_awaited &&
       (own.order.tags != order.tags || own.order.weight != order.weight)) {
     LogReplaced(TextOf(order));
@@ -340,10 +355,11 @@ bool OwnServices::TakeOrder(Own* own, const Order& order) {
 
 absl::Status OwnServices::MakeRoom() {
   if (services_.size() < model::ServiceDirectory::kPerHostMax) return absl::OkStatus();
-  // Other members remember without us that a program is gone.
-  const auto gone = std::find_if(services_.begin(), services_.end(),
-                                 [](const auto& each) { return each.second.is_gone(); });
-  if (gone == services_.end()) {
+  // Of the instances whose process has disconnected, drop the one that would expire first.
+  const auto gone = std::ranges::min_element(services_, {}, [this](const auto& each) {
+    return each.second.is_gone() ? ExpiryOf(each.second) : TimePoint::Never();
+  });
+  if (!gone->second.is_gone()) {
     return Error(errors::kTooManyServices,
                  absl::StrCat("this host already has ", services_.size(),
                               " services, and that is the limit"),
@@ -353,7 +369,7 @@ absl::Status OwnServices::MakeRoom() {
   return absl::OkStatus();
 }
 
-// Names the instances that have been down longest, because `muster services` may not list them.
+// Names the instances that have been down longest.
 std::string OwnServices::RemedyForLimit() const {
   bool are_all_configured = true;
   std::vector<std::pair<TimePoint, std::string>> down;
@@ -387,11 +403,14 @@ void OwnServices::Release(const model::ServiceKey& key, Holder holder) {
 
 void OwnServices::EndProgram(Own* own) {
   own->holder = 0;
-  own->is_awaited = false;
+  const bool was_awaited = std::exchange(own->is_awaited, false);
   EndCheck(own);
+  if (own->order.check.empty() && own->order.reason.starts_with(model::kApplicationFailed)) {
+    own->failed_at = runtime::MonotonicNow();
+  }
   // It may have said why it ends.
   if (own->order.status == ServiceStatus::kDown) return;
-  SetStatus(own, ServiceStatus::kDown, kGone);
+  SetStatus(own, ServiceStatus::kDown, was_awaited ? kNotReconnected : kDisconnected);
   LogStatus(*own);
 }
 
@@ -470,16 +489,14 @@ ServiceSet OwnServices::set() const {
   ServiceSet set;
   for (const auto& [key, own] : services_) {
     set.push_back(own.order.ToInstance(own.since));
+    if (StaysListed(own)) set.back().listing = model::Listing::kStays;
     maintenance_.Show(&set.back());
   }
   return set;
 }
 
 void OwnServices::Changed(bool is_urgent) {
-  const TimePoint oldest = runtime::MonotonicNow() - ServiceTable::kDownFor;
-  absl::erase_if(services_, [oldest](const auto& each) {
-    return each.second.is_gone() && each.second.since < oldest;
-  });
+  ScheduleExpiry();
   options_.changed(is_urgent);
 }
 
@@ -519,6 +536,7 @@ void OwnServices::Configure(const std::vector<ServiceSettings>& configured) {
     EndMaintenanceOfUser(key);
     Own& own = services_[key];
     const bool was_configured = std::exchange(own.owner, Owner::kConfig) == Owner::kConfig;
+    if (!was_configured) ForgetFailures(key.name);
     if (TakeOrder(&own, each.order) || !was_configured) BeginCheck(key, &own);
     if (is_new) SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
@@ -554,7 +572,8 @@ void OwnServices::HandleResult(const Key& key, const runtime::CheckResult& resul
   if (!has_changed && had_result) return;
   // A service can be down from the last run on, whose log may be gone.
   if (has_changed || !result.is_well()) LogStatus(own);
-  if (has_changed) Changed(false);
+  if (has_changed) return Changed(false);
+  ScheduleExpiry();
 }
 
 bool OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) {
@@ -598,7 +617,7 @@ Error OwnServices::FindCause(const Own& own) {
                               [this] { return CurrentListeners(); });
   }
   if (own.is_gone()) {
-    return {errors::kNoListener, "its process has exited",
+    return {errors::kNoListener, "no process holds its registration",
             "start the service again, or run 'muster deregister " + own.order.key().ToArguments() +
                 "'"};
   }
@@ -618,14 +637,11 @@ const runtime::Listeners& OwnServices::CurrentListeners() {
 }
 
 std::vector<model::Finding> OwnServices::Examine() {
-  const TimePoint oldest = runtime::MonotonicNow() - ServiceTable::kDownFor;
   std::vector<DownService> named;
-  size_t down = 0, total = 0;
+  const size_t total = services_.size();
+  size_t down = 0;
   for (const auto& [key, own] : services_) {
-    if (own.is_gone() && own.since < oldest) continue;  // no list shows it any more
-    ++total;
-    const bool is_unchecked = own.check != nullptr && !own.order.check.empty() && !own.result;
-    if (own.order.status != ServiceStatus::kDown || is_unchecked) continue;
+    if (own.order.status != ServiceStatus::kDown || own.is_unchecked()) continue;
     if (++down > kDownServicesNamed) continue;
     Error cause = FindCause(own);
     if (own.result && (!own.result->output.empty() || own.result->lacks_datastore)) {
@@ -645,6 +661,7 @@ std::vector<model::Finding> OwnServices::Examine() {
 
 void OwnServices::Close() {
   come_back_.Close();  // it would start checks
+  expiry_.Close();
   for (auto& [key, own] : services_) EndCheck(&own);
 }
 

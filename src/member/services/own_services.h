@@ -15,6 +15,7 @@
 #include "src/base/address.h"
 #include "src/base/error.h"
 #include "src/base/time.h"
+#include "src/core/node.h"
 #include "src/member/model/findings.h"
 #include "src/member/model/service_directory.h"
 #include "src/member/services/maintenance.h"
@@ -45,6 +46,8 @@ class OwnServices {
     Address address;  // where other members reach this host; the port does not matter
     // Something is different. `is_urgent`: a crash must not lose it.
     std::function<void(bool is_urgent)> changed;
+    // How long the instance of a failed application stays listed.
+    Duration forget_after = core::Options().tombstone_for;
   };
   explicit OwnServices(Options options) : options_(std::move(options)) {}
 
@@ -100,12 +103,15 @@ class OwnServices {
     std::unique_ptr<runtime::ServiceCheck> check;
     // Of the order's check: the first result that had the present reason. Unset: none has come.
     std::optional<runtime::CheckResult> result;
+    TimePoint failed_at = TimePoint::Never();  // when its `muster run` command failed
 
     runtime::CheckSource source() const {
       return owner == Owner::kConfig ? runtime::CheckSource::kConfigFile
                                      : runtime::CheckSource::kApi;
     }
     bool is_gone() const { return owner == Owner::kProgram && holder == 0 && !is_awaited; }
+    bool has_failed() const { return is_gone() && !failed_at.is_never(); }
+    bool is_unchecked() const { return check != nullptr && !order.check.empty() && !result; }
   };
 
   void Restore(const SavedServices::Entry& entry, bool is_same_run);
@@ -135,6 +141,14 @@ class OwnServices {
   void EndProgram(Own* own);
   void Changed(bool is_urgent);
 
+  // In own_expiry.cc:
+  static bool StaysListed(const Own& own);
+  // The service is registered again, perhaps on another port, so its failed instances expire.
+  void ForgetFailures(const std::string& name);
+  TimePoint ExpiryOf(const Own& own) const;
+  void ScheduleExpiry();
+  void Expire();
+
   Options options_;
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
@@ -142,6 +156,7 @@ class OwnServices {
   runtime::Listeners listeners_;
   std::optional<uint64_t> listeners_ms_;  // when they were read, by the loop's clock
   runtime::Timer come_back_{options_.loop};
+  runtime::Timer expiry_{options_.loop, runtime::Timer::kBackground};
 };
 
 }  // namespace muster::member

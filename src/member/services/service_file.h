@@ -37,8 +37,12 @@ struct SavedServices {
     model::IfSet<bool> check_insecure = {};
     model::IfSet<std::string> check_timeout = {};
     model::IfSet<int64_t> weight = {};
+    // Versions before 0.14.0 ignore these two.
+    model::IfSet<int64_t> deregister_after_ms = {};
+    model::IfSet<int64_t> failed_us = {};  // when its `muster run` command failed; wall clock
     MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags, address,
-                       check_host, check_ca, check_status, check_insecure, check_timeout, weight)
+                       check_host, check_ca, check_status, check_insecure, check_timeout, weight,
+                       deregister_after_ms, failed_us)
   };
   int64_t saved_us = 0;      // wall clock
   bool has_stopped = false;  // the agent stopped on purpose, and has said so to all members

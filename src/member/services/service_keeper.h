@@ -45,6 +45,7 @@ class ServiceKeeper : public model::ServiceDirectory {
     // False: the member is inside the only program that it serves. Its services end with it, and no
     // balancer reads it. So it uses no files, and keeps no servers of missing members.
     bool serves_host = true;
+    Duration forget_after = core::Options().tombstone_for;  // as in OwnServices::Options
   };
   explicit ServiceKeeper(Options options);
 

@@ -17,15 +17,21 @@
 namespace muster::member {
 namespace {
 
+bool HasListing(const ServiceSet& services) {
+  return std::ranges::any_of(
+      services, [](const Service& each) { return each.listing != model::Listing::kExpires; });
+}
+
 // Two sorted lists: the services at the address of their member, then those with their own.
-// Then the weights of all. `kKind` says how they are encoded.
+// Then the weights of all, and then their listings. `kKind` says how they are encoded.
 struct Message {
   static constexpr uint8_t kKind = 1;
   ServiceSet services;
 
   template <typename Fields>
   void Visit(Fields& f) {
-    const bool has_weight = HasWeight(services);
+    const bool has_listing = HasListing(services);
+    const bool needs_weights = has_listing || HasWeight(services);
     const auto rest = std::stable_partition(services.begin(), services.end(),
                                             [](const Service& each) { return !each.ip.is_set(); });
     ServiceSet addressed(std::make_move_iterator(rest), std::make_move_iterator(services.end()));
@@ -33,7 +39,7 @@ struct Message {
     ResizeTo(f, &services, model::ServiceDirectory::kPerHostMax);
     for (Service& service : services) VisitService(f, service);
     // Versions before 0.10.0 end here. So they miss these services, and show no wrong address.
-    if (!f.Continues(!addressed.empty() || has_weight)) return;
+    if (!f.Continues(!addressed.empty() || needs_weights)) return;
     ResizeTo(f, &addressed, model::ServiceDirectory::kPerHostMax);
     for (Service& service : addressed) {
       VisitService(f, service);
@@ -46,10 +52,17 @@ struct Message {
     std::ranges::merge(services, addressed, std::back_inserter(all), &Service::IsBefore);
     services = std::move(all);
     // Versions before 0.11.0 end here.
-    if (!f.Continues(has_weight)) return;
+    if (!f.Continues(needs_weights)) return;
     for (Service& service : services) {
       f.Number(service.weight);
       f.Check(service.weight <= model::kWeightMax);
+    }
+    // Versions before 0.14.0 end here.
+    if (!f.Continues(has_listing)) return;
+    for (Service& service : services) {
+      auto listing = static_cast<uint8_t>(service.listing);
+      f.Number(listing);
+      service.listing = static_cast<model::Listing>(listing);
     }
   }
 
@@ -170,6 +183,7 @@ bool HasWeight(const ServiceSet& services) {
 }
 
 wire::Level LevelOf(const ServiceSet& services) {
+  if (HasListing(services)) return wire::Level::kSeventh;
   if (HasWeight(services)) return wire::Level::kFifth;
   return HasOwnAddress(services) ? wire::Level::kFourth : wire::Level::kFirst;
 }

@@ -9,11 +9,17 @@
 namespace muster::member {
 namespace {
 
+using model::Listing;
 using model::ServiceStatus;
 
 const char* WhyDown(const ServiceTable::Standing& standing) {
   if (standing.state == wire::State::kAway) return model::kMemberAway;
   return standing.state == wire::State::kFailed ? model::kMemberFailed : model::kMemberLeft;
+}
+
+bool DiffersOnlyInListing(Service service, const Service& other) {
+  service.listing = other.listing;
+  return service == other;
 }
 
 }  // namespace
@@ -119,7 +125,8 @@ void ServiceTable::Refresh(TimePoint now, const HostId& member, Host* host) {
   }
   TimePoint next = host->dead_at;
   for (const Service& service : shown) {
-    if (service.status == ServiceStatus::kDown) next = std::min(next, service.since + kDownFor);
+    if (service.status != ServiceStatus::kDown || service.listing == Listing::kStaysOld) continue;
+    next = std::min(next, service.since + kDownFor);
   }
   if (next.is_never()) {
     deadlines_.Clear(member);
@@ -133,6 +140,9 @@ ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const ServiceSet
   ServiceSet shown;
   auto old = before.begin();  // both sets are sorted
   for (Service service : published) {
+    const bool stays = service.listing != Listing::kExpires &&
+                       service.status == ServiceStatus::kDown && host.why_down == nullptr;
+    service.listing = stays ? Listing::kStays : Listing::kExpires;
     if (service.status != ServiceStatus::kDown) {
       service.since = std::max(service.since, host.since);
       if (host.why_down != nullptr) {
@@ -145,7 +155,10 @@ ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const ServiceSet
     while (old != before.end() && old->IsBefore(service)) ++old;
     const bool is_old = old != before.end() && !service.IsBefore(*old);
     if (is_old && service.status == old->status) service.since = old->since;
-    if (service.status == ServiceStatus::kDown && service.since + kDownFor <= now) continue;
+    if (service.status == ServiceStatus::kDown && service.since + kDownFor <= now) {
+      if (!stays) continue;
+      service.listing = Listing::kStaysOld;
+    }
     shown.push_back(std::move(service));
   }
   return shown;
@@ -181,7 +194,7 @@ void ServiceTable::Tell(const ServiceSet& before, const ServiceSet& after) {
     // Also for a new reason alone: the history and the JavaScript client have no other source.
     if (service != *old) {
       ++version_;
-      hooks_.changed({service, old->status});
+      if (!DiffersOnlyInListing(service, *old)) hooks_.changed({service, old->status});
     }
     ++old;
   }

@@ -21,7 +21,7 @@ namespace muster::member {
 // All services of the cluster: what each member says of its own, and what is known of the member.
 class ServiceTable {
  public:
-  // So long services are listed that are down, and so long the set of a dead member is kept.
+  // How long a down instance with Listing::kExpires is listed, and a dead member's set is kept.
   static constexpr Duration kDownFor = Duration::Seconds(600);
   static constexpr size_t kDueAtOnce = 1024;
 

@@ -29,7 +29,10 @@ void SetPublisher::SendSet() {
   // A member of the first level would refuse the whole set.
   if (level == wire::Level::kFirst) {
     std::erase_if(set, [](const Service& each) { return each.ip.is_set(); });
-    for (Service& each : set) each.weight = 0;
+    for (Service& each : set) {
+      each.weight = 0;
+      each.listing = model::Listing::kExpires;
+    }
   }
   if (!payload_.empty() && set == sent_) return;
   // Rounded up to a millisecond, so that all ages grow alike from one set to the next.

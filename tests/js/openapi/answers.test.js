@@ -103,7 +103,7 @@ test('this agent', PATIENCE, async () => {
 
 test('services', PATIENCE, async () => {
   const name = 'web:8080';
-  await api.call('putService', { name, body: { tags: { v: '2' } } });
+  await api.call('putService', { name, body: { tags: { v: '2' }, deregister_after: '30m' } });
   await api.call('putService', { name, update: true, body: { status: 'up' } });
   const held = await api.call('putService', { name: 'a:80', hold: true, notices: true, body: {} });
   assert.equal((await next(held)).service, 'a');

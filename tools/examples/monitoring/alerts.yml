@@ -83,7 +83,7 @@ groups:
               "service", "$1", "exported_service", "(.+)")
             * on (job, instance) group_left (cluster) muster_info)
 
-      # A dead service is delisted after ten minutes, so this rule remembers its name for a day.
+      # A stopped service is delisted after ten minutes, so this rule remembers its name for a day.
       # If there are too many service names, a service may instead be counted under "(other)".
       - alert: MusterServiceDown
         expr: >

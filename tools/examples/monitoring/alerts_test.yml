@@ -161,6 +161,9 @@ tests:
         values: '2 1x3 0x10 stale'
       - series: 'muster_service_instances{job="muster", instance="a", service="db", status="up"}'
         values: '1x60'
+      # A standby that fails its health check raises no alert.
+      - series: 'muster_service_instances{job="muster", instance="a", service="db", status="down"}'
+        values: '1x60'
     alert_rule_test:
       - {eval_time: 4m, alertname: MusterServiceDown}
       - eval_time: 8m

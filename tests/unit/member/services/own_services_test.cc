@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -66,7 +67,7 @@ class OwnServicesTest : public testing::Test {
       std::filesystem::remove(temp_ / "well");
     }
   }
-  // "80 up", "81 down: exit code 1"
+  // "80 up", "81 down: the health check failed with exit code 1"
   std::string Text() const {
     std::string text;
     for (const Service& service : services_->set()) {
@@ -125,7 +126,7 @@ TEST_F(OwnServicesTest, AHeldServiceLivesAsLongAsItsHolder) {
   EXPECT_EQ(Text(), "80 draining") << "that was another connection";
   services_->Release({"web", 80}, 7);
   EXPECT_TRUE(was_urgent_) << "if the agent crashes, too, the next run must not show it as up";
-  EXPECT_EQ(Text(), "80 down: the program is gone");
+  EXPECT_EQ(Text(), "80 down: the process that registered it disconnected");
   EXPECT_EQ(services_->FindOrder({"web", 80}), std::nullopt);
   EXPECT_TRUE(services_->saved().services.empty());
   EXPECT_TRUE(services_->Put(Web(), 8).ok()) << "it starts again";
@@ -143,6 +144,28 @@ TEST_F(OwnServicesTest, AProgramCanSayWhyItEnds) {
   EXPECT_EQ(services_->set()[0].reason.size(), kReasonBytesMax);
 }
 
+TEST_F(OwnServicesTest, AFailedApplicationStaysUntilForgetAfterAndBlocksNothing) {
+  for (uint16_t port = 1; port <= 64; ++port) EXPECT_TRUE(services_->Put(Web(port), port).ok());
+  for (uint16_t port = 1; port <= 64; ++port) {
+    Order down = Web(port);
+    down.status = ServiceStatus::kDown;
+    down.reason = "the application failed with exit code 1";
+    EXPECT_TRUE(services_->Put(down, 0).ok());
+    services_->Release(down.key(), port);
+  }
+  Restart(false);
+  EXPECT_TRUE(services_->Put(Order({"db", 99}), 0).ok());
+  EXPECT_EQ(std::ranges::count(services_->set(), model::Listing::kStays, &Service::listing), 63);
+  SavedServices saved = services_->saved();
+  for (SavedServices::Entry& entry : saved.services) {
+    if (entry.failed_us) *entry.failed_us -= core::Options().tombstone_for.micros();
+  }
+  services_->Close();
+  Begin();
+  services_->Start({}, saved, false);
+  EXPECT_TRUE(Until("99 up"));
+}
+
 TEST_F(OwnServicesTest, TwoOwnersOfOneServiceAreRefused) {
   services_->Start({Configured(81)}, {}, false);
   EXPECT_TRUE(services_->Put(Web(), 7).ok());
@@ -157,7 +180,8 @@ TEST_F(OwnServicesTest, TwoOwnersOfOneServiceAreRefused) {
   ExpectError(services_->Remove({"web", 80}), absl::StatusCode::kFailedPrecondition,
               "a running process has registered web:80");
   services_->Release({"web", 80}, 7);
-  EXPECT_EQ(Text(), "80 down: the program is gone, 81 down: not checked yet");
+  EXPECT_EQ(Text(),
+            "80 down: the process that registered it disconnected, 81 down: not checked yet");
 }
 
 TEST_F(OwnServicesTest, BadOrdersChangeNothing) {
@@ -188,12 +212,12 @@ TEST_F(OwnServicesTest, AHostHasAtMost64) {
 TEST_F(OwnServicesTest, OneResultOfACheckDecides) {
   services_->Start({Configured()}, {}, false);
   EXPECT_EQ(Text(), "80 down: not checked yet");
-  EXPECT_TRUE(Until("80 down: exit code 1"));
+  EXPECT_TRUE(Until("80 down: the health check failed with exit code 1"));
   BeWell(true);
   EXPECT_TRUE(Until("80 up"));
   const int changes = changes_;
   BeWell(false);
-  EXPECT_TRUE(Until("80 down: exit code 1"));
+  EXPECT_TRUE(Until("80 down: the health check failed with exit code 1"));
   EXPECT_EQ(changes_, changes + 1);
 }
 
@@ -237,10 +261,12 @@ TEST_F(OwnServicesTest, DoctorNamesAMissingProgramAndOthersGetTheExitCode) {
   ServiceSettings settings = Configured();
   settings.order.check = "exec:/no/such --password hunter2";
   services_->Start({settings}, {}, false);
-  EXPECT_TRUE(Until("80 down: exit code 127"));
+  EXPECT_TRUE(Until("80 down: the health check failed with exit code 127"));
   const model::Finding row = services_->Examine().at(0);
   EXPECT_TRUE(row.is_wrong);
-  EXPECT_EQ(row.finding, "web:80 is down: exit code 127 (there is no program /no/such)");
+  EXPECT_EQ(
+      row.finding,
+      "web:80 is down: the health check failed with exit code 127 (there is no program /no/such)");
   EXPECT_EQ(row.remedy, "install it, or correct its path");
 }
 
@@ -309,13 +335,15 @@ TEST_F(OwnServicesTest, AProgramThatDoesNotComeBackIsGone) {
   Restart(true);
   EXPECT_FALSE(
       loop_.RunUntil([&] { return Text() != port + " up"; }, OwnServices::kComeBackMs / 2));
-  EXPECT_TRUE(Until(port + " down: the program is gone"));
+  EXPECT_TRUE(Until(port + " down: the process that registered it did not reconnect"));
 }
 
 TEST_F(OwnServicesTest, AnAwaitedProgramThatDoesNotListenIsGoneSoon) {
   EXPECT_TRUE(services_->Put(Web(1), 7).ok());
   Restart(true);
-  const auto is_down = [&] { return Text() == "1 down: the program is gone"; };
+  const auto is_down = [&] {
+    return Text() == "1 down: the process that registered it did not reconnect";
+  };
   EXPECT_FALSE(loop_.RunUntil(is_down, OwnServices::kSeekAfterMs / 2)) << "it may not use TCP";
   EXPECT_TRUE(loop_.RunUntil(is_down, OwnServices::kComeBackMs / 2));
 }
@@ -343,7 +371,7 @@ TEST_F(OwnServicesTest, AfterARestartOfTheHostChecksFindOut) {
   BeWell(false);
   Restart(false, {Configured(81)});
   EXPECT_EQ(Text(), "81 down: not checked yet, 82 up");
-  EXPECT_TRUE(Until("81 down: exit code 1, 82 up"));
+  EXPECT_TRUE(Until("81 down: the health check failed with exit code 1, 82 up"));
 }
 
 TEST_F(OwnServicesTest, WhatOnlyALaterVersionUnderstandsIsKept) {

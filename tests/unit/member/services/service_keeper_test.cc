@@ -140,9 +140,10 @@ TEST_F(ServiceKeeperTest, OtherMembersSeeEachChange) {
   EXPECT_TRUE(UntilSecondHas("web:80 up"));
   EXPECT_GT(second_.keeper->version(), version);
   first_.keeper->Release({"web", 80}, 7);
-  EXPECT_TRUE(UntilSecondHas("web:80 down: the program is gone"));
+  EXPECT_TRUE(UntilSecondHas("web:80 down: the process that registered it disconnected"));
   EXPECT_TRUE(loop_.RunUntil([&] { return second_.changes.size() == 2; }));
-  EXPECT_EQ(second_.changes, (Texts{"web:80 up", "web:80 down: the program is gone"}));
+  EXPECT_EQ(second_.changes,
+            (Texts{"web:80 up", "web:80 down: the process that registered it disconnected"}));
   EXPECT_EQ(first_.changes, second_.changes);
 }
 
@@ -172,7 +173,8 @@ TEST_F(ServiceKeeperTest, AChangeTravelsWithoutTheOtherServicesAndAJoinerGetsAll
   for (uint16_t port = 1; port <= 5; ++port) {
     const uint64_t before = stats.bytes_out;
     first_.keeper->Release({name, port}, port);
-    ASSERT_TRUE(UntilSecondHas(absl::StrCat(name, ":", port, " down: the program is gone")));
+    ASSERT_TRUE(UntilSecondHas(
+        absl::StrCat(name, ":", port, " down: the process that registered it disconnected")));
     least = std::min(least, stats.bytes_out - before);
   }
   EXPECT_LT(least, 10 * name.size());

@@ -134,6 +134,21 @@ TEST_F(ServiceTableTest, WhatIsDownIsListedForTenMinutes) {
   EXPECT_EQ(Changes(), Texts{"2 web:80 up from -"});
 }
 
+TEST_F(ServiceTableTest, AFailingInstanceStaysWhileItsMemberIsLive) {
+  Service failing = At(80, ServiceStatus::kDown, "broken");
+  failing.listing = model::Listing::kStays;
+  table_.Set(now_, kWeb1, {failing});
+  table_.Set(now_, kWeb2, {At(80, ServiceStatus::kDown, "broken")});
+  Pass(ServiceTable::kDownFor);
+  EXPECT_EQ(All(), Texts{"1 web:80 down: broken"});
+  EXPECT_TRUE(table_.next().is_never());
+  Become(kWeb1, State::kFailed);
+  EXPECT_EQ(All(), Texts{});
+  Become(kWeb1, State::kAlive);
+  EXPECT_EQ(All(), Texts{"1 web:80 down: broken"});
+  EXPECT_EQ(Changes(), Texts{});
+}
+
 // Times travel as ages, and messages need time. So each set has another `since`.
 TEST_F(ServiceTableTest, ATimeThatMovesALittleDoesNotMoveTheEnd) {
   const Service down = At(80, ServiceStatus::kDown, "exit code 1");
