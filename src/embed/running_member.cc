@@ -18,6 +18,7 @@
 #include "src/member/standing/state.h"
 #include "src/model/error_codes.h"
 #include "src/model/service_key.h"
+#include "src/model/service_reasons.h"
 #include "src/runtime/embedding/error_codes.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
@@ -238,6 +239,9 @@ absl::Status RunningMember::Offer(const std::string& service,
                    "pass the name and the port that you have offered")
           .WithKind(errors::Kind::kInvalidArgument);
     }
+    order.status = model::ServiceStatus::kDown;
+    order.reason = absl::StrCat(model::kApplicationStopped, "offering it");
+    services.Put(order, kProgram).IgnoreError();  // only the reason depends on it
     services.Release(order.key(), kProgram);
     return services.Remove(order.key());
   }
