@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// The syntax of tag and name filters, shared by the commands, the API, handlers and the library.
+
+namespace muster::filters {
+
+// KEY, KEY=VALUE, !KEY or KEY!=VALUE. It points into the parsed text.
+struct TagCondition {
+  std::string_view key;
+  std::optional<std::string_view> value = {};
+  bool is_negated = false;
+};
+
+bool IsTagKey(std::string_view key);
+// Only a valid key can be negated, so that a malformed filter selects nothing, not everything.
+TagCondition ParseTag(std::string_view text);
+
+// Splits a list of globs at each comma that is not between brackets.
+std::vector<std::string_view> SplitGlobs(std::string_view text);
+
+// What a glob is compared with.
+enum class Names : uint8_t {
+  kMembers,   // NAME or NAME~ID
+  kServices,  // NAME or NAME:PORT; the filter is a list of globs
+  kEvents,    // also queries and cursors
+  kAny,       // in the event stream
+};
+
+// Each returns a one-line warning if no valid tag or name can match, and otherwise an empty string.
+std::string TagWarning(std::string_view text);
+std::string GlobWarning(Names names, std::string_view text);
+// For filters that take a plain name, without patterns, a port or an id.
+std::string ExactNameWarning(Names names, std::string_view name);
+
+}  // namespace muster::filters
