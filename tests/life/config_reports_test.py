@@ -34,7 +34,8 @@ INEFFECTIVE = [
     ("", ['type = "gap"', 'type = ["gap", "user"], name = "a"'], None),
     *(("", [f"name = '{name}'"], "can never match") for name in ("a|b", "{a,b}", "^a", "a b")),
     ("", [f"name = '{name}'" for name in ("a:b/c-?.*", "[!|]", r"a\.b")], None),
-    *(("", [f'tags = ["{tag}"]'], "invalid tag name") for tag in ("=a", "role:web", "ro*=web")),
+    *(("", [f'tags = ["{tag}"]'], "can never match") for tag in ("=a", "role:web", "ro*=web")),
+    ("", ['tags = ["a!=b", "!c", "d"]'], None),
     ("", ['tags = { "a/b.c" = "x|y" }'], None),
     *(("", [f'type = "query"{first}', 'type = "query", name = "ab", tags = { a = "b" }'],
        "number 2 never receives a query, because [[handler]] number 1")

@@ -126,9 +126,10 @@ class OpenApi:
             yield {"name": name, "in": "header", **self.header(name)}
 
     def response(self, text: str, bodies: dict[str, str], *headers: str) -> Json:
+        warnings = ("Muster-Warning", "Muster-Filter-Warning")
         found: Json = {"description": _markdown(text),
                        "headers": {name: {"$ref": f"#/components/headers/{name}"}
-                                   for name in ("Muster-Warning", *headers)}}
+                                   for name in (*warnings, *headers)}}
         if bodies:
             found["content"] = {media: {"schema": self.type(kind)}
                                 for media, kind in bodies.items()}

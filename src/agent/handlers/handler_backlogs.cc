@@ -117,7 +117,7 @@ bool HandlerBacklogs::Advance(Count& count) {
     if (event->place > count.until) return true;
     // Just after a start, the tags of most members are not known yet.
     const wire::Tags* const tags = tags_of_(event->member);
-    if (tags != nullptr && event->type != "gap" && !count.handler.MatchesTags(*tags)) continue;
+    if (tags != nullptr && event->type != "gap" && !count.handler.tags.Matches(*tags)) continue;
     count.events += std::max<uint64_t>(event->missed, 1);
   }
   return count.reader->is_at_end();

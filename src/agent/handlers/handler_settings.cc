@@ -10,6 +10,7 @@
 #include "src/base/hash.h"
 #include "src/base/strings.h"
 #include "src/member/common/start_failure.h"
+#include "src/member/filters/syntax.h"
 
 namespace muster::agent {
 namespace {
@@ -70,9 +71,8 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
   if (wants_queries)
     settings.queries = *api::Pattern::Glob(config.name.empty() ? "*" : config.name);
   for (const std::string& tag : config.tags) {
-    const size_t equals = std::min(tag.find('='), tag.size());
-    absl::StatusOr<api::Pattern> pattern =
-        api::Pattern::Regex(std::string_view(tag).substr(std::min(equals + 1, tag.size())));
+    const filters::TagCondition condition = filters::ParseTag(tag);
+    absl::StatusOr<api::Pattern> pattern = api::Pattern::Regex(condition.value.value_or(".*"));
     if (!pattern.ok()) {
       return Error::Of(pattern.status())
           .During(what)
@@ -86,8 +86,7 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
           absl::StrCat("together they compile to more than ", kPatternStepsMax, " steps"),
           "use fewer patterns, or smaller repetition counts in braces");
     }
-    settings.tags.emplace_back(tag.substr(0, equals),
-                               std::make_shared<const api::Pattern>(*std::move(pattern)));
+    settings.tags.Add(condition, *std::move(pattern));
   }
   if (!ParseDuration(config.timeout, &settings.timeout) || settings.timeout <= Duration::Zero()) {
     return member::UsageError(what, absl::StrCat("bad timeout '", config.timeout, "'"),
@@ -133,17 +132,9 @@ std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& c
   return handlers;
 }
 
-bool HandlerSettings::MatchesTags(const wire::Tags& of_member) const {
-  return std::all_of(tags.begin(), tags.end(), [&](const auto& wanted) {
-    return std::any_of(of_member.begin(), of_member.end(), [&](const auto& tag) {
-      return tag.first == wanted.first && wanted.second->Matches(tag.second);
-    });
-  });
-}
-
 bool HandlerSettings::WantsQuery(std::string_view name, const wire::Tags* of_member) const {
   if (!queries || !queries->Matches(name)) return false;
-  return tags.empty() || (of_member != nullptr && MatchesTags(*of_member));
+  return tags.is_empty() || (of_member != nullptr && tags.Matches(*of_member));
 }
 
 std::string HandlerSettings::CursorName() const {

@@ -26,11 +26,10 @@ struct HandlerSettings {
   HandlerConfig config;                    // as written
   std::optional<api::EventFilter> events;  // unset: it gets none
   std::optional<api::Pattern> queries;     // their names; unset: it gets none
-  std::vector<std::pair<std::string, std::shared_ptr<const api::Pattern>>> tags;  // all must match
+  api::TagFilter tags;
   Duration timeout;
   std::string shown_path = {};  // of its program, for the log; Handlers sets it
 
-  bool MatchesTags(const wire::Tags& of_member) const;
   // `of_member`: the tags of the asking member; null: it is unknown.
   bool WantsQuery(std::string_view name, const wire::Tags* of_member) const;
   bool has_cursor() const { return events && events->wants_user_events(); }

@@ -429,9 +429,9 @@ bool Handlers::Wants(Handler& handler, const api::StreamEvent& event) {
     }
     return false;
   }
-  if (handler.settings.tags.empty() || event.type == "gap") return true;
+  if (handler.settings.tags.is_empty() || event.type == "gap") return true;
   const wire::Tags* const tags = tags_of_(event.member);
-  return tags != nullptr && handler.settings.MatchesTags(*tags);
+  return tags != nullptr && handler.settings.tags.Matches(*tags);
 }
 
 void Handlers::HandleEnd(Handler& handler, const runtime::ProgramRun::Result& result) {

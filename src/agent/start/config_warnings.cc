@@ -7,11 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/event_filter.h"
-#include "src/base/address.h"
 #include "src/base/error.h"
 #include "src/base/user_event.h"
+#include "src/member/filters/syntax.h"
 #include "src/member/services/service_settings.h"
-#include "src/wire/attributes.h"
 
 namespace muster::agent {
 namespace {
@@ -25,21 +24,6 @@ std::vector<std::string> LimitWarnings(std::vector<std::string> warnings) {
   return warnings;
 }
 
-// Whether the glob requires a character that no name has. Members with equal names get a '~'.
-bool MatchesNoName(std::string_view glob) {
-  return std::ranges::any_of(glob.substr(0, glob.find('[')), [](char c) {
-    return std::string_view("*?\\~").find(c) == std::string_view::npos && !IsEventName({&c, 1});
-  });
-}
-
-bool IsTagName(const std::string& name) {
-  wire::Attributes attributes;
-  attributes.name = "any";
-  attributes.address = *Address::Parse("127.0.0.1");
-  attributes.tags = {{name, ""}};
-  return wire::FindFault(attributes) == wire::AttributesFault::kNone;
-}
-
 // Each of these three returns a warning about the handler called `name`, or nothing.
 
 std::string JudgeHandlerFilters(const std::string& name, const HandlerSettings& handler) {
@@ -51,17 +35,16 @@ std::string JudgeHandlerFilters(const std::string& name, const HandlerSettings& 
            " runs for every gap, because match.name and match.tags have no effect on that type; "
            "remove them";
   }
-  if (MatchesNoName(config.name)) {
+  if (!config.name.empty() && !filters::GlobWarning(filters::Names::kAny, config.name).empty()) {
     return name +
            " has a match.name that can never match; write a single glob, such as \"cache.*\", "
            "rather than a list or a regular expression";
   }
-  if (std::ranges::all_of(handler.tags, [](const auto& tag) { return IsTagName(tag.first); })) {
-    return "";
+  for (const std::string& tag : config.tags) {
+    const std::string warning = filters::TagWarning(tag);
+    if (!warning.empty()) return absl::StrCat(name, " has invalid match.tags: ", warning);
   }
-  return name +
-         " has an invalid tag name in match.tags; use only letters, digits, '-', '.', '_' "
-         "and '/'";
+  return "";
 }
 
 std::string JudgeHandlerType(const std::string& name, const HandlerSettings& handler,
@@ -79,7 +62,7 @@ std::string JudgeHandlerType(const std::string& name, const HandlerSettings& han
            ", because the datastore is 'none'; remove the type, or set a datastore";
   }
   if (!is_of_store && type != "agreement" && type != "cluster.merged") return "";
-  if (handler.tags.empty() && handler.events->Matches({{}, type, ""})) return "";
+  if (handler.tags.is_empty() && handler.events->Matches({{}, type, ""})) return "";
   return name + " never runs for " + type +
          ", because these events have no name or tags to match; use a separate handler without "
          "match.name and match.tags";

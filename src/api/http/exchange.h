@@ -96,6 +96,9 @@ class Exchange {
   virtual bool is_long() const { return true; }
   // Sends this along with the answer. Call it before the answer.
   virtual void Warn(std::string warning) = 0;
+  // The same for a filter that can never match. It has its own header, because clients treat a list
+  // with any other warning as stale.
+  virtual void WarnOfFilter(std::string warning) = 0;
   // Call one of these two, once. Nothing is sent before the caller returns to the event loop, so
   // any callback can call them.
   virtual void Answer(Reply reply) = 0;

@@ -373,6 +373,7 @@ MHD_Result HttpExchange::Send() {
     return MHD_NO;
   }
   AddHeader(response, "Muster-Warning", warning_);
+  AddHeader(response, "Muster-Filter-Warning", filter_warning_);
   AddHeader(response, "Content-Type", reply_->status == 304 ? "" : reply_->content_type);
   AddHeader(response, "Cache-Control", "no-cache");
   // Otherwise nginx holds a stream back until its buffer is full.

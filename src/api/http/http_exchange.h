@@ -74,6 +74,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   const Request& request() const override { return request_; }
   bool is_long() const override { return is_long_; }
   void Warn(std::string warning) override { warning_ = std::move(warning); }
+  void WarnOfFilter(std::string warning) override { filter_warning_ = std::move(warning); }
   void Answer(Reply reply) override;
   void AnswerStream(std::string content_type, std::shared_ptr<ByteSource> source) override;
   void Wake() override;
@@ -108,6 +109,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   bool stream_ended_ = false;
   bool close_after_ = false;
   std::string warning_;
+  std::string filter_warning_;
   std::optional<Reply> reply_;
   std::shared_ptr<ByteSource> source_;
   std::optional<StreamWriter> writer_;  // of `source_`, once the header is sent

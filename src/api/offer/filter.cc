@@ -14,6 +14,7 @@
 #include "src/api/schema/near_choice.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/member/filters/syntax.h"
 #include "src/model/names.h"
 #include "src/wire/codec.h"
 
@@ -117,20 +118,13 @@ absl::Status ServiceFilter::ParseStatus(std::string_view text) {
   return absl::OkStatus();
 }
 
-// No name holds a comma or a colon. A comma between brackets belongs to its pattern.
+// No name holds a comma or a colon.
 absl::Status ServiceFilter::ParseNames(std::string_view key, std::string_view text) {
   names_.clear();
-  bool is_in_brackets = false;
-  for (size_t begin = 0, end = 0; end <= text.size(); ++end) {
-    if (end < text.size() && (is_in_brackets || text[end] != ',')) {
-      is_in_brackets = is_in_brackets ? text[end] != ']' : text[end] == '[';
-      continue;
-    }
-    const std::string_view glob = text.substr(begin, end - begin);
+  for (const std::string_view glob : filters::SplitGlobs(text)) {
     Name& name = names_.emplace_back();
     name.has_port = glob.find(':') != std::string_view::npos;
     MUSTER_RETURN_IF_ERROR(patterns_.Take(key, Pattern::Glob(glob), &name.pattern));
-    begin = end + 1;
   }
   return absl::OkStatus();
 }

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/error_codes.h"
+#include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
@@ -115,19 +116,28 @@ absl::Status PatternBudget::Take(std::string_view key, absl::StatusOr<Pattern> p
 }
 
 absl::Status TagFilter::Add(std::string_view text, PatternBudget* budget) {
-  const size_t equals = text.find('=');
-  const std::string key(text.substr(0, equals));
-  if (key.empty()) return Error(errors::kBadParameter, "tag: write tag=KEY=PATTERN or tag=KEY");
-  auto& [tag, pattern] = tags_.emplace_back(key, std::nullopt);
-  if (equals == std::string_view::npos) return absl::OkStatus();
-  return budget->Take("tag", Pattern::Regex(text.substr(equals + 1)), &pattern);
+  const filters::TagCondition condition = filters::ParseTag(text);
+  if (condition.key.empty()) {
+    return Error(errors::kBadParameter, "tag: write tag=KEY=PATTERN or tag=KEY");
+  }
+  std::optional<Pattern> value;
+  if (condition.value) {
+    MUSTER_RETURN_IF_ERROR(budget->Take("tag", Pattern::Regex(*condition.value), &value));
+  }
+  Add(condition, std::move(value));
+  return absl::OkStatus();
+}
+
+void TagFilter::Add(const filters::TagCondition& condition, std::optional<Pattern> value) {
+  tags_.push_back({std::string(condition.key), std::move(value), condition.is_negated});
 }
 
 bool TagFilter::Matches(const wire::Tags& tags) const {
-  return std::all_of(tags_.begin(), tags_.end(), [&tags](const auto& wanted) {
-    return std::any_of(tags.begin(), tags.end(), [&wanted](const auto& tag) {
-      return tag.first == wanted.first && (!wanted.second || wanted.second->Matches(tag.second));
+  return std::ranges::all_of(tags_, [&tags](const Condition& wanted) {
+    const bool is_present = std::ranges::any_of(tags, [&wanted](const auto& tag) {
+      return tag.first == wanted.key && (!wanted.value || wanted.value->Matches(tag.second));
     });
+    return is_present != wanted.is_negated;
   });
 }
 

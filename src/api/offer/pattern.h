@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/member/filters/syntax.h"
 #include "src/wire/message.h"
 
 namespace muster::api {
@@ -56,15 +57,23 @@ class PatternBudget {
 // Selects by tags:
 //   tag=k=regex  matches the whole value of tag k; if repeated, all must match
 //   tag=k        there is a tag k
+//   tag=k!=regex tag=!k  the opposites; both match if there is no tag k
 class TagFilter {
  public:
   // Adds the value of one `tag` parameter.
   absl::Status Add(std::string_view text, PatternBudget* budget);
+  // `value` is the compiled value of `condition`, if it has one.
+  void Add(const filters::TagCondition& condition, std::optional<Pattern> value);
   bool Matches(const wire::Tags& tags) const;
   bool is_empty() const { return tags_.empty(); }
 
  private:
-  std::vector<std::pair<std::string, std::optional<Pattern>>> tags_;
+  struct Condition {
+    std::string key;
+    std::optional<Pattern> value;
+    bool is_negated;
+  };
+  std::vector<Condition> tags_;
 };
 
 }  // namespace muster::api

@@ -15,6 +15,7 @@
 #include "src/api/schema/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/user_event.h"
+#include "src/member/filters/syntax.h"
 
 // Asks members for a user.
 
@@ -56,6 +57,20 @@ class UserQuery : public QueryRun {
   QueryAnswer frame_;
 };
 
+// Describes the first filter that can never match. An unknown exact name is an error instead.
+std::string AudienceWarning(const std::vector<std::string>& tags,
+                            const std::vector<std::string>& members) {
+  for (const std::string& tag : tags) {
+    if (std::string warning = filters::TagWarning(tag); !warning.empty()) return warning;
+  }
+  for (const std::string& member : members) {
+    if (member.find_first_of("*?[") == std::string::npos) continue;
+    std::string warning = filters::GlobWarning(filters::Names::kMembers, member);
+    if (!warning.empty()) return warning;
+  }
+  return "";
+}
+
 absl::StatusOr<QueryRun::Order> ParseUserQuery(const Context& context, const Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const bool is_stream, call.target().Flag("stream"));
   MUSTER_ASSIGN_OR_RETURN(auto request, ReadRequest<QueryRequest>(call.request().body));
@@ -79,6 +94,8 @@ absl::StatusOr<QueryRun::Order> ParseUserQuery(const Context& context, const Cal
   const std::vector<std::string> none;
   MUSTER_ASSIGN_OR_RETURN(
       Audience audience, Audience::Of(request.tags.value_or(none), request.members.value_or(none)));
+  call.exchange()->WarnOfFilter(
+      AudienceWarning(request.tags.value_or(none), request.members.value_or(none)));
   return QueryRun::Order{std::move(audience), std::move(request.name), std::move(payload), timeout,
                          is_stream};
 }

@@ -17,6 +17,8 @@
 #include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
+#include "src/member/filters/syntax.h"
+#include "src/runtime/event_log.h"
 
 namespace muster::api {
 namespace {
@@ -78,7 +80,35 @@ std::optional<Reply> CheckParameters(const Route& route, const RequestTarget& ta
          known.empty() ? "this request takes no parameters"
                        : absl::StrCat("known parameters: ", ToAbsl(route.parameters))});
   }
+  // It has no effect here. Its purpose is that agents without negated tag filters reject it.
+  if (const auto flag = target.Flag("negation"); !flag.ok()) return MakeError(flag.status());
   return std::nullopt;
+}
+
+// What the parameters `name` and `service` of a route select.
+filters::Names NamesOf(const Route& route, std::string_view parameter) {
+  const auto handler = route.handler;
+  if (parameter == "service" || handler == ListServices) return filters::Names::kServices;
+  if (handler == ListMembers) return filters::Names::kMembers;
+  const bool is_of_events =
+      handler == ListRetained || handler == ListCursors || handler == StreamQueries;
+  return is_of_events ? filters::Names::kEvents : filters::Names::kAny;
+}
+
+// Describes the first filter that can never match.
+std::string FilterWarningOf(const Route& route, const RequestTarget& target) {
+  if (route.handler == ShowPage) return "";
+  for (const auto& [key, value] : target.query) {
+    std::string warning;
+    if (key == "tag") warning = filters::TagWarning(value);
+    if (key == "name" || key == "service") {
+      const filters::Names names = NamesOf(route, key);
+      const bool selects_all = value.empty() && names == filters::Names::kAny;
+      if (!selects_all) warning = filters::GlobWarning(names, value);
+    }
+    if (!warning.empty()) return warning;
+  }
+  return "";
 }
 
 }  // namespace
@@ -108,6 +138,15 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   if (!refusal) refusal = CheckPermission(request, route->right, context.access);
   if (!refusal) refusal = CheckParameters(*route, *target);
   if (refusal) return exchange->Answer(*std::move(refusal));
+  if (std::string warning = FilterWarningOf(*route, *target); !warning.empty()) {
+    // Prometheus does not show response headers to its users.
+    if (route->handler == ListPrometheusTargets && context.backend.now() >= next_filter_log_) {
+      constexpr Duration kLogInterval = Duration::Seconds(600);
+      next_filter_log_ = context.backend.now() + kLogInterval;
+      runtime::LogWarning(runtime::DetailLine("http.filter", "Prometheus discovery: " + warning));
+    }
+    exchange->WarnOfFilter(std::move(warning));
+  }
   const std::optional<standing::List> list = ListOf(*route, *target);
   const auto call = std::make_shared<Call>(context, std::move(exchange), *std::move(target),
                                            std::move(subject), list);

@@ -53,6 +53,7 @@ class Service : private EventHub::Watcher {
   bool lists_changed_ = false;  // members or services
   bool leave_done_ = false;
   bool beating_ = false;
+  TimePoint next_filter_log_;
 };
 
 }  // namespace muster::api

@@ -71,7 +71,7 @@ test('a wrong type, a missing field and an unknown field are found', async () =>
 
 test('members', PATIENCE, async () => {
   const status = ['alive', 'suspect', 'failed'];
-  const filter = { status, tag: ['role', 'zone=a'], name: 'n*', limit: 1 };
+  const filter = { status, tag: ['role', 'zone=a', '!x'], negation: true, name: 'n*', limit: 1 };
   const { next_cursor: cursor } = await api.call('listMembers', filter);
   const { members } = await api.call('listMembers', { ...filter, cursor });
   assert.deepEqual(members.map(({ name }) => name), ['n2']);
@@ -108,7 +108,7 @@ test('services', PATIENCE, async () => {
   const held = await api.call('putService', { name: 'a:80', hold: true, notices: true, body: {} });
   assert.equal((await next(held)).service, 'a');
   await held.return();
-  const choice = { tag: ['v=2'], near: true, near_min: 1 };
+  const choice = { tag: ['v=2', 'v!=1'], negation: true, near: true, near_min: 1 };
   const { services } = await api.call('listServices',
     { name: 'web', status: ['up', 'draining'], member: 'n1', ...choice });
   assert.equal(services.length, 1);
@@ -118,7 +118,8 @@ test('services', PATIENCE, async () => {
   await api.call('getOwner', { name: 'user/7' });
   await api.call('getOwner', { name: 'user/7', service: 'web', ...choice });
   assert.equal((await api.call('getOwner', { name: 'a', service: 'none' })).member, null);
-  const ring = await api.call('listOwners', { name: 'a', count: 2, service: 'web', tag: ['v=2'] });
+  const ring = await api.call('listOwners',
+    { name: 'a', count: 2, service: 'web', tag: ['v=2', '!x'], negation: true });
   assert.equal(ring.owners.length, 1);
   await api.call('beginMaintenance', { name, address: '', body: { reason: 'disk' } });
   const [{ labels }] = await api.call('listPrometheusTargets', { status: ['draining'] });
@@ -167,7 +168,7 @@ test('queries', PATIENCE, async () => {
   const body = { name: 'version', members: ['n1', 'n2', 'n3'], timeout };
   const [whole] = await Promise.all([api.call('sendQuery', { body }), answer({ payload: '1' })]);
   assert.deepEqual(whole.results.map(({ result }) => result), ['answered', 'no_handler', 'gone']);
-  const lines = await api.call('sendQuery', { body, stream: true });
+  const lines = await api.call('sendQuery', { body, stream: true, negation: true });
   await answer({ error: 'broken', exit_code: 3 });
   let last;
   for await (last of lines);

@@ -322,6 +322,7 @@ class FakeExchange : public Exchange {
   }
   const Request& request() const override { return sent; }
   void Warn(std::string text) override { warning = std::move(text); }
+  void WarnOfFilter(std::string) override {}
   void Answer(Reply reply) override {
     ++answers;
     answer = std::move(reply);
