@@ -23,6 +23,7 @@
 #include "src/embed/running_member.h"
 #include "src/embed/settings.h"
 #include "src/embed/views.h"
+#include "src/member/filters/syntax.h"
 #include "src/member/settings.h"
 
 struct muster_node {
@@ -100,6 +101,20 @@ absl::Status Read(Node& node, View* view, Take take) {
   });
 }
 
+void WarnOfTag(const muster_list* list, const char* tag) {
+  if (list == nullptr || tag == nullptr) return;
+  Attempt(nullptr, [&] {
+    const std::string warning = filters::TagWarning(tag);
+    const std::shared_ptr<Node> node = warning.empty() ? nullptr : SourceOf(*list);
+    if (node != nullptr) node->WarnOfFilter(warning);
+    return absl::OkStatus();
+  });
+}
+
+void WarnOfName(Node& node, filters::Names names, const char* name) {
+  if (name != nullptr) node.WarnOfFilter(filters::ExactNameWarning(names, TextOf(name)));
+}
+
 }  // namespace
 
 // In a namespace, GCC does not take their visibility from the header.
@@ -171,23 +186,26 @@ const muster_event* muster_next(muster_node* node, int ms) {
 const muster_list* muster_members(muster_node* node, const char* service) {
   const muster_list* list = nullptr;
   With(node, nullptr, [&](Node& open) {
+    WarnOfName(open, filters::Names::kServices, service);
     Roster roster;
     const absl::Status read = Read(open, &roster, [service](const member::Member& member) {
       return service == nullptr ? MembersOf(member) : ServersOf(member, TextOf(service));
     });
     if (!read.ok()) roster = {{}, absl::StrCat("this member has stopped: ", read.message())};
-    list = MakeResult(roster);
+    list = MakeResult(roster, open.weak_from_this());
     return absl::OkStatus();
   });
   return list;
 }
 
 const muster_member* muster_owner(const muster_list* list, const char* key, const char* tag) {
+  WarnOfTag(list, tag);
   return list == nullptr || key == nullptr ? nullptr : OwnerIn(*list, key, tag);
 }
 
 size_t muster_owners(const muster_list* list, const char* key, const char* tag,
                      const muster_member** owners, size_t count) {
+  WarnOfTag(list, tag);
   size_t found = 0;
   Attempt(nullptr, [&] {
     if (list != nullptr && key != nullptr && owners != nullptr)
@@ -236,6 +254,7 @@ int muster_send(muster_node* node, const char* name, const char* key, const void
 const muster_event* const* muster_retained(muster_node* node, const char* name) {
   const muster_event* const* values = nullptr;
   With(node, nullptr, [&](Node& open) -> absl::Status {
+    WarnOfName(open, filters::Names::kEvents, name);
     std::vector<Notice> notices;
     MUSTER_RETURN_IF_ERROR(Read(open, &notices, [name](const member::Member& member) {
       return RetainedOf(member, TextIfGiven(name));

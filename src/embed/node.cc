@@ -1,5 +1,6 @@
 #include "src/embed/node.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -78,6 +79,19 @@ void Node::Halt(const char* why) {
            Stop({errors::kMemberStopped, why});
          })
       .IgnoreError();
+}
+
+void Node::WarnOfFilter(const std::string& warning) {
+  constexpr size_t kWarningsMax = 64;
+  if (warning.empty()) return;
+  Call([&](const RunningMember&) {
+    if (filter_warnings_.size() < kWarningsMax &&
+        std::ranges::count(filter_warnings_, warning) == 0) {
+      filter_warnings_.push_back(warning);
+      runtime::LogWarning(runtime::DetailLine("filter.invalid", warning));
+    }
+    return absl::OkStatus();
+  }).IgnoreError();
 }
 
 void Node::Stop(const Error& why) { member_ == nullptr ? thread_.Quit(why) : member_->Stop(why); }

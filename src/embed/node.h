@@ -26,7 +26,7 @@ namespace muster::embed {
 
 // A RunningMember on a thread of its own, and the queue of what it tells the program. Any other
 // thread may call any method. Once the member has stopped, errors are of the kind kCancelled.
-class Node final : private runtime::LogSink {
+class Node final : public std::enable_shared_from_this<Node>, private runtime::LogSink {
  public:
   static constexpr runtime::Mailbox<Notice>::Limits kQueue = {32'768, size_t{16} << 20};
 
@@ -41,6 +41,8 @@ class Node final : private runtime::LogSink {
   absl::Status Leave(int ms);
   // Ends the member without a leave, and with it all calls that wait.
   void Halt(const char* why);
+  // Logs each warning only once, because a log event can make the application repeat its call.
+  void WarnOfFilter(const std::string& warning);
 
   int fd() const { return queue_.fd(); }
   std::optional<Notice> Next(int ms) { return is_in_child() ? std::nullopt : queue_.Take(ms); }
@@ -62,8 +64,9 @@ class Node final : private runtime::LogSink {
   runtime::Mailbox<Notice> queue_;
   runtime::Guarded<std::optional<Error>> left_;  // the result of the leave
   runtime::LoopThread thread_;
-  std::unique_ptr<RunningMember> member_;  // only for that thread
-  std::shared_ptr<Node> given_up_;         // itself, if that thread never ends
+  std::unique_ptr<RunningMember> member_;     // only for that thread
+  std::vector<std::string> filter_warnings_;  // only for that thread
+  std::shared_ptr<Node> given_up_;            // itself, if that thread never ends
 };
 
 }  // namespace muster::embed

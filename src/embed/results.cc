@@ -16,6 +16,7 @@
 #include "src/base/error.h"
 #include "src/base/secret_text.h"
 #include "src/member/common/start_failure.h"
+#include "src/member/filters/syntax.h"
 #include "src/member/model/rendezvous.h"
 #include "src/member/model/ring.h"
 
@@ -30,11 +31,14 @@ std::string InOwnWords(const std::string& text) {
                                     {"start the agent a", "start the program a"}});
 }
 
+class Arena;
+
 // A muster_member, and what only muster_owner() and muster_owners() read.
 struct Entry {
   muster_member shown;
   model::Rendezvous::Candidate candidate;
   model::RingPlace place;
+  Arena* arena = nullptr;
 };
 
 // The memory of one result. Its address stands right before what the program gets.
@@ -79,7 +83,8 @@ class Arena {
                .is_self = peer.is_self ? 1 : 0,
                .zone = Copy(peer.zone)},
               peer.candidate,
-              model::RingPlace::Of(peer.name, peer.zone, peer.address)};
+              model::RingPlace::Of(peer.name, peer.zone, peer.address),
+              this};
     return &entry->shown;
   }
   muster_event Copy(const Notice& notice) {
@@ -95,7 +100,10 @@ class Arena {
             .value = notice.value};
   }
 
+  std::weak_ptr<Node>& source() { return source_; }
+
  private:
+  std::weak_ptr<Node> source_;  // of a list
   std::pmr::monotonic_buffer_resource memory_{std::pmr::new_delete_resource()};
 };
 
@@ -109,15 +117,18 @@ T* Make(size_t count, Fill fill) {
   return head;
 }
 
-bool HasTag(const muster_member& member, const char* wanted) {
+bool MatchesTag(const muster_member& member, const filters::TagCondition& wanted) {
   for (const char* const* tag = member.tags; *tag != nullptr; ++tag) {
-    if (std::strcmp(*tag, wanted) == 0) return true;
+    const filters::TagCondition own = filters::ParseTag(*tag);
+    if (own.key == wanted.key && (!wanted.value || own.value == wanted.value)) {
+      return !wanted.is_negated;
+    }
   }
-  return false;
+  return wanted.is_negated;
 }
 
 bool CanOwn(const muster_member& member, const char* tag) {
-  return member.is_up != 0 && (tag == nullptr || HasTag(member, tag));
+  return member.is_up != 0 && (tag == nullptr || MatchesTag(member, filters::ParseTag(tag)));
 }
 
 int CodeOf(absl::StatusCode kind) {
@@ -150,8 +161,9 @@ void Shorten(std::string* text, size_t bytes) {
 
 }  // namespace
 
-const muster_list* MakeResult(const Roster& roster) {
-  return Make<muster_list>(1, [&roster](Arena& arena, muster_list* list) {
+const muster_list* MakeResult(const Roster& roster, const std::weak_ptr<Node>& source) {
+  return Make<muster_list>(1, [&](Arena& arena, muster_list* list) {
+    arena.source() = source;
     const muster_member** const at = arena.New<const muster_member*>(roster.peers.size() + 1);
     for (size_t i = 0; i < roster.peers.size(); ++i) at[i] = arena.Copy(roster.peers[i]);
     *list = {roster.peers.size(), at, arena.Copy(InOwnWords(roster.doubt))};
@@ -181,6 +193,12 @@ const char* const* MakeResult(const std::vector<std::string>& texts) {
 
 void FreeResult(const void* result) {
   if (result != nullptr) delete Arena::Of(result);
+}
+
+std::shared_ptr<Node> SourceOf(const muster_list& list) {
+  // The application may have copied the struct, or selected some of its members.
+  if (list.count == 0) return nullptr;
+  return reinterpret_cast<const Entry*>(list.at[0])->arena->source().lock();
 }
 
 const muster_member* OwnerIn(const muster_list& list, const char* key, const char* tag) {

@@ -41,6 +41,27 @@ TEST(LibraryTest, AnEventArrivesByteForByteAndANewMemberGetsTheValue) {
   EXPECT_EQ(values.get()[1], nullptr);
 }
 
+TEST(LibraryTest, TagFiltersCanBeNegatedAndWarnIfTheyCannotMatch) {
+  Guest guest("first", {"tag=app.track=stable"});
+  const Owned<muster_list> list(muster_members(guest.get(), nullptr));
+  for (const char* tag : {"app.track", "app.track!=canary", "other!=a", "!other"}) {
+    EXPECT_EQ(muster_owner(list.get(), "key", tag), list->at[0]) << tag;
+  }
+  for (const char* tag : {"!app.track", "app.track!=stable", "app", "a:b", "a:b"}) {
+    EXPECT_EQ(muster_owner(list.get(), "key", tag), nullptr) << tag;
+  }
+  const Owned<muster_list> servers(muster_members(guest.get(), "web-*"));
+  for (const char* expected : {"'a:b' can never match", "'web-*' can never match"}) {
+    std::string line;
+    while (line.find("filter.invalid") == std::string::npos) {
+      const auto event = guest.SkipTo("log");
+      ASSERT_NE(event, nullptr);
+      line = event->detail;
+    }
+    EXPECT_NE(line.find(expected), std::string::npos) << line;
+  }
+}
+
 TEST(LibraryTest, AServiceGoesUpDrainsAndIsWithdrawn) {
   Guest first("first");
   Guest second("second", {"join=" + first.address()});
