@@ -16,6 +16,7 @@ async function open(url, options) {
     status: response.status,
     retryAfter: response.headers.get('retry-after'),
     warning: response.headers.get('muster-warning'),
+    filterWarning: response.headers.get('muster-filter-warning'),
     chunks: chunks(response.body.getReader()),
   };
 }

@@ -173,7 +173,8 @@ export class Client {
     const progress = {};
     const options = { headers, body, patience: REQUEST_MS + timeout, signal, progress };
     const results = [];
-    for await (const lines of this.#lines('POST', '/v1/queries?stream=1', options)) {
+    const path = `/v1/queries${query({ stream: 1, negation: negation(tags) })}`;
+    for await (const lines of this.#lines('POST', path, options)) {
       for (const line of lines) {
         signal?.throwIfAborted();
         if (line.asked !== undefined) return withWarning({ ...line, results }, progress);
@@ -408,6 +409,10 @@ export class Client {
         progress.onArrival));
       progress.status = answer.status;
       progress.warning = answer.warning ? headerText(answer.warning) : undefined;
+      // It stays out of the result, where a warning means that a list may be stale.
+      if (answer.filterWarning) {
+        this.#warn(`${kindOf(path)} filter`, headerText(answer.filterWarning));
+      }
       if (answer.status >= 400) this.#warn('error', progress.warning);
       const chunks = answer.chunks[Symbol.asyncIterator]();
       const decoder = new TextDecoder();
@@ -728,6 +733,9 @@ function refused({ status, retryAfter }, text, warning) {
     typeof error === 'object' && error !== null ? error : {};
   if (retryAfter && Number.isFinite(Number(retryAfter))) details.retryAfter = retryAfter * 1000;
   if (warning) details.warning = warning;
+  if (message === "unknown parameter 'negation'") {
+    details.hint = 'the tag filters KEY!=VALUE and !KEY require Muster 0.14.0; upgrade the agent';
+  }
   return new MusterError(typeof code === 'string' ? code : codeOfStatus(status), message, details);
 }
 
@@ -736,8 +744,14 @@ function codeOfStatus(status) {
   return status === 408 || status >= 500 ? 'unavailable' : 'bad_request';
 }
 
+// An agent before 0.14.0 would match nothing with a negated tag, but it rejects this parameter.
+function negation(tags) {
+  return [tags].flat().some((tag) => /^(![\w./-]+$|[\w./-]+!=)/.test(tag)) ? 1 : undefined;
+}
+
 function query({ nearMin, ...values }) {
-  const set = Object.entries({ near_min: nearMin, ...values })
+  const set = Object.entries({ near_min: nearMin, negation: negation(values.tag), ...values })
+    .flatMap(([key, value]) => (key === 'tag' ? [value].flat() : [value]).map((one) => [key, one]))
     .filter(([, value]) => value !== undefined);
   return set.length ? `?${new URLSearchParams(set)}` : '';
 }

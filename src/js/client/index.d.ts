@@ -90,8 +90,8 @@ export interface Cancellable {
 export interface MemberFilter extends Cancellable {
   /** Such as 'alive' or 'alive,failed'. 'alive' includes suspects, 'alive!' does not. */
   status?: string;
-  /** Such as 'role=web|db'; the value is a regular expression. */
-  tag?: string;
+  /** Such as 'role=web|db' (a regular expression), 'v!=2' or '!canary'. All must match. */
+  tag?: string | string[];
   /** Such as 'web-*'. */
   name?: string;
 }
@@ -106,8 +106,8 @@ export interface Near {
 export interface OwnerFilter extends Near, Cancellable {
   /** Chooses among the instances of this service, not among the members. */
   service?: string;
-  /** Such as 'role=db'; the value is a regular expression. */
-  tag?: string;
+  /** Such as 'role=db' (a regular expression), 'v!=2' or '!canary'. All must match. */
+  tag?: string | string[];
 }
 
 export interface Owner {
@@ -135,8 +135,8 @@ export interface ServiceFilter extends Near, Cancellable {
   name?: string;
   /** Such as 'up' or 'up,draining'. */
   status?: string;
-  /** Such as 'version=2'; the value is a regular expression. */
-  tag?: string;
+  /** Such as 'version=2' (a regular expression), 'v!=2' or '!canary'. All must match. */
+  tag?: string | string[];
   /** The name or id of a member. */
   member?: string;
 }
@@ -175,7 +175,7 @@ export interface Subscription extends AsyncGenerator<UserEvent | Gap, never, voi
 }
 
 export interface QueryOptions extends Cancellable {
-  /** Such as ['role=web|db']; each value is a regular expression. A member must match all. */
+  /** Such as ['role=web|db', '!canary'], with regular expressions. A member must match all. */
   tags?: string[];
   /** Names, ids, or patterns such as 'web-*'. A member must match one. */
   members?: string[];

@@ -100,6 +100,7 @@ function opener(agent) {
       status: response.statusCode,
       retryAfter: response.headers['retry-after'],
       warning: response.headers['muster-warning'],
+      filterWarning: response.headers['muster-filter-warning'],
       chunks: response,
     }));
     request.on('error', (error) => reject(explain(error, agent)));

@@ -42,6 +42,19 @@ before(async () => {
 
 after(() => cluster?.stop());
 
+test('tags can be negated, and a filter warning does not mark the list as stale', async () => {
+  const warnings = [];
+  const muster = new Muster(cluster.address(1), { onWarning: (text) => warnings.push(text) });
+  const others = await muster.members({ tag: ['zone!=east', '!canary'] });
+  assert.deepEqual(others.map(({ name }) => name), ['n3']);
+  for (let round = 0; round < 2; round += 1) {
+    const list = await muster.members({ tag: 'zone:east' });
+    assert.deepEqual([list.length, list.warning], [0, undefined]);
+  }
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /'zone:east' can never match/);
+});
+
 test('`near` gives the services of the own zone, and `nearMin` only if enough are up', async () => {
   assert.equal(hosts(await east.services({ near: true })), 'n1,n2');
   assert.equal(hosts(await west.services({ near: true })), 'n3');
