@@ -5,6 +5,7 @@
 #include "src/api/client/client.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/output.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
@@ -25,6 +26,7 @@ std::string RenderCursors(const api::CursorsAnswer& answer, int64_t now_us, cons
 }
 
 Outcome RunCursorsList(Context& context, const std::string& glob) {
+  WarnOfFilters(context.output, filters::Names::kEvents, glob);
   Output& output = context.output;
   const auto answer =
       Ask<api::CursorsAnswer>(context, "GET", WithQuery("/v1/cursors", {{"name", glob}}));
@@ -35,6 +37,7 @@ Outcome RunCursorsList(Context& context, const std::string& glob) {
 }
 
 Outcome RunCursorsRemove(Context& context, const std::string& glob) {
+  WarnOfFilters(context.output, filters::Names::kEvents, glob);
   Output& output = context.output;
   const auto answer =
       Ask<api::RemovedCursors>(context, "DELETE", "/v1/cursors/" + api::Client::EscapePath(glob));

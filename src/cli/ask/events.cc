@@ -8,6 +8,7 @@
 #include "src/base/user_event.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/event_text.h"
 #include "src/model/names.h"
@@ -228,6 +229,7 @@ std::optional<Failure> AwaitAgent(Context& context, TimePoint end, Failure failu
 }
 
 Outcome RunEvents(Context& context, const EventsOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kAny, options.name);
   EventReader reader(context, options);
   const TimePoint end =
       context.timeout_given ? context.clock.Now() + context.timeout : TimePoint::Never();

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
@@ -224,6 +225,7 @@ std::optional<Failure> CheckMembers(const MembersOptions& options) {
 }
 
 Outcome RunMembers(Context& context, const MembersOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kMembers, options.glob, options.tags);
   if (options.wait_agree) {
     const auto agreed = WaitForAgreement(context, *options.wait_agree);
     if (!agreed.ok()) return agreed.failure();
@@ -281,7 +283,9 @@ CommandDef MembersCommand() {
             "suspect, away, failed, leaving or left; separate several with commas",
             &values->status}),
        {"--tag", "K=REGEX",
-        "only members whose tag K fully matches REGEX; if repeated, all must match", &values->tags},
+        "only members whose tag K fully matches REGEX; K!=REGEX and !K exclude; if repeated, all "
+        "must match",
+        &values->tags},
        {"--sort", "ORDER", "status (default), name, address, since (latest first) or rtt",
         &values->sort},
        {"--count", "", "print only the number of members", &values->count},

@@ -5,6 +5,7 @@
 #include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/near_options.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -57,6 +58,7 @@ Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duratio
 }
 
 Outcome RunOwner(Context& context, const OwnerOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kServices, options.service, options.tags);
   Output& output = context.output;
   const std::string path = WithQuery(
       "/v1/owner/" + api::Client::EscapePath(options.key),
@@ -112,8 +114,8 @@ CommandDef OwnerCommand() {
       {Required("KEY", &values->key),
        {"--service", "NAME", "choose among the members where this service is up", &values->service},
        {"--tag", "K=REGEX",
-        "only members or service instances whose tag K fully matches REGEX; if repeated, all must "
-        "match",
+        "only members or service instances whose tag K fully matches REGEX; K!=REGEX and !K "
+        "exclude; if repeated, all must match",
         &values->tags},
        {"--settled", "DURATION",
         "wait until all peers agree, and nothing has changed for this long",

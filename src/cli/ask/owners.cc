@@ -9,6 +9,7 @@
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/output.h"
 
 namespace muster::cli {
@@ -22,6 +23,7 @@ struct OwnersOptions {
 };
 
 Outcome RunOwners(Context& context, const OwnersOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kServices, options.service, options.tags);
   Output& output = context.output;
   const int64_t count = options.count.value_or(1);
   const auto answer = Ask<api::OwnersAnswer>(
@@ -73,8 +75,8 @@ CommandDef OwnersCommand() {
        {"--count", "N", "number of owners, from 1 (default) to 64", CountSetter(&values->count)},
        {"--service", "NAME", "choose among the members where this service is up", &values->service},
        {"--tag", "K=REGEX",
-        "only members or service instances whose tag K fully matches REGEX; if repeated, all must "
-        "match",
+        "only members or service instances whose tag K fully matches REGEX; K!=REGEX and !K "
+        "exclude; if repeated, all must match",
         &values->tags}},
       RunOwners};
   command.has_addresses = true;

@@ -12,6 +12,8 @@
 #include "src/cli/ask/commands.h"
 #include "src/cli/ask/query_rules.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
+#include "src/cli/common/older_agent.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/query_results.h"
@@ -69,6 +71,7 @@ Result<api::QueryRequest> RequestOfQuery(Context& context, const QueryOptions& o
       const Result<MemberWord> word =
           ResolveMember(context, text, "muster query " + options.name + " --member ");
       if (!word.ok()) return word.failure();
+      WarnOfFilters(context.output, filters::Names::kMembers, word->key);
       members.push_back(word->key);
     }
   }
@@ -87,7 +90,7 @@ class ResultReader {
  public:
   explicit ResultReader(Context& context) : context_(context), output_(context.output) {}
 
-  Outcome Read(const std::string& body, Duration limit);
+  Outcome Read(const std::string& path, const std::string& body, Duration limit);
 
  private:
   bool Take(std::string_view line);
@@ -156,11 +159,11 @@ Failure ResultReader::BrokenOff(Failure cause, Duration limit) const {
           taken, "check the agent with 'muster status', then repeat the query"};
 }
 
-Outcome ResultReader::Read(const std::string& body, Duration limit) {
+Outcome ResultReader::Read(const std::string& path, const std::string& body, Duration limit) {
   // The other formats have printed all that has come.
   context_.process.CatchInterrupt(output_.is_table());
   std::optional<Failure> failure = Stream(
-      context_, WithQuery(kQueriesPath, {{"stream", "1"}}), limit,
+      context_, WithQuery(path, {{"stream", "1"}}), limit,
       [this](std::string_view line) { return Take(line); }, body);
   context_.process.CatchInterrupt(false);
   if (!output_.data_written()) return ExitCode::kError;
@@ -177,16 +180,19 @@ Outcome ResultReader::Read(const std::string& body, Duration limit) {
 }
 
 Outcome RunQuery(Context& context, const QueryOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kMembers, "", options.tags);
   Result<api::QueryRequest> request = RequestOfQuery(context, options);
   if (!request.ok()) return request.failure();
   const Result<Duration> time = QueryTime(context);
   if (!time.ok()) return time.failure();
   request->timeout = absl::StrCat(time->millis_ceil(), "ms");
   const std::string body = BodyOf(*std::move(request));
+  const std::string path = WithQuery(kQueriesPath, {{"negation", NegationParameter(options.tags)}});
   const Duration limit = *time + kQueryOvertime;
-  if (context.output.format() != Format::kJson) return ResultReader(context).Read(body, limit);
+  if (context.output.format() != Format::kJson)
+    return ResultReader(context).Read(path, body, limit);
 
-  const auto answer = Ask<api::QueryAnswer>(context, "POST", kQueriesPath, body, limit);
+  const auto answer = Ask<api::QueryAnswer>(context, "POST", path, body, limit);
   if (!answer.ok()) return answer.failure();
   context.output.Warn(answer->warning.value_or(""));
   context.output.DataLine(answer->body);
@@ -239,7 +245,9 @@ CommandDef QueryCommand() {
       {Required("NAME", &values->name),
        {"PAYLOAD", "", "", &values->payload},
        {"--tag", "K=REGEX",
-        "only members whose tag K fully matches REGEX; if repeated, all must match", &values->tags},
+        "only members whose tag K fully matches REGEX; K!=REGEX and !K exclude; if repeated, all "
+        "must match",
+        &values->tags},
        {"--member", "NAME",
         "only this member: a name, glob, id or address; repeat the flag, or separate them with "
         "commas",

@@ -3,6 +3,7 @@
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/event_text.h"
@@ -57,6 +58,7 @@ Outcome PrintRawValue(Context& context, const RetainedOptions& options,
 }
 
 Outcome RunRetained(Context& context, const RetainedOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kEvents, options.glob);
   Output& output = context.output;
   auto answer =
       Ask<api::RetainedAnswer>(context, "GET", WithQuery(kRetainedPath, {{"name", options.glob}}));

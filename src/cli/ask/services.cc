@@ -15,6 +15,7 @@
 #include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/near_options.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
@@ -158,6 +159,7 @@ std::optional<Failure> CheckServices(const ServicesOptions& options) {
 }
 
 Outcome RunServices(Context& context, const ServicesOptions& options) {
+  WarnOfFilters(context.output, filters::Names::kServices, options.glob, options.tags);
   Output& output = context.output;
   // Nobody wants to connect to a program that is down.
   const std::string status = output.addresses() && options.status.empty() ? "up" : options.status;
@@ -226,7 +228,8 @@ CommandDef ServicesCommand() {
             "only services with this status: up, draining or down; separate several with commas",
             &values->status}),
        {"--tag", "K=REGEX",
-        "only services whose tag K fully matches REGEX; if repeated, all must match",
+        "only services whose tag K fully matches REGEX; K!=REGEX and !K exclude; if repeated, all "
+        "must match",
         &values->tags},
        {"--member", "NAME", "only services on the member with this name or address",
         &values->member},

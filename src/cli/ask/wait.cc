@@ -11,6 +11,7 @@
 #include "src/base/ids.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
@@ -316,6 +317,12 @@ Outcome WaitAtAgent(Context& context, TimePoint start, const WaitOptions& option
 }
 
 Outcome RunWait(Context& context, const WaitOptions& options) {
+  const Condition condition = ReadCondition(options.condition).value_or(Condition());
+  const bool is_of_service = condition.kind == Condition::Kind::kService;
+  if (is_of_service) {
+    WarnOfFilters(context.output, filters::Names::kServices, condition.name, options.tags);
+  }
+  WarnOfMemberName(context.output, is_of_service ? options.member : condition.name);
   const TimePoint start = context.clock.Now();
   bool was_gone = false;
   for (bool has_waited = false;; has_waited = true) {
@@ -377,7 +384,8 @@ CommandDef WaitCommand() {
        {"--member", "NAME", "count only instances on the member with this name or address",
         &values->member},
        {"--tag", "K=REGEX",
-        "count only instances whose tag K fully matches REGEX; if repeated, all must match",
+        "count only instances whose tag K fully matches REGEX; K!=REGEX and !K exclude; if "
+        "repeated, all must match",
         &values->tags}},
       RunWait,
       CheckWait};

@@ -237,6 +237,7 @@ Failure StrangeAnswer(const Context& context, std::string_view path) {
 std::string WithQuery(std::string path, api::StringMap parameters,
                       const std::vector<std::string>& tags) {
   for (const std::string& tag : tags) parameters.emplace_back("tag", tag);
+  parameters.emplace_back("negation", NegationParameter(tags));
   char separator = path.find('?') == std::string::npos ? '?' : '&';
   for (const auto& [key, value] : parameters) {
     if (value.empty()) continue;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/base/older_errors.h"
+#include "src/member/filters/syntax.h"
 #include "src/model/service_fields.h"
 
 namespace muster::cli {
@@ -23,6 +24,7 @@ struct Novelty {
 // The newest come first.
 std::vector<Novelty> Novelties() {
   std::vector<Novelty> all = {
+      {"/v1/", "negation=", "... --tag KEY!=VALUE or !KEY", "0.14.0"},
       // The usual remedy would apply the new name without the choice.
       {"/v1/restart", "cluster_data=", "restart --cluster-data", "0.13.0",
        "put the old cluster name back, install the new version, and run 'sudo muster restart'; "
@@ -57,6 +59,11 @@ std::vector<Novelty> Novelties() {
 }
 
 }  // namespace
+
+std::string NegationParameter(const std::vector<std::string>& tags) {
+  const auto is_negated = [](const std::string& tag) { return filters::ParseTag(tag).is_negated; };
+  return std::ranges::any_of(tags, is_negated) ? "1" : "";
+}
 
 Failure ExplainOlderAgent(Failure failure, const std::string& url, const SentRequest& sent) {
   if (!IsUnknownToAgent(failure)) return failure;
