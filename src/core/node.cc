@@ -40,7 +40,7 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       joining_(&turn_, view_, book_, &streams_, &prober_),
       arrivals_{Healer(&turn_, view_, book_, &joining_, &prober_),
                 Recall(&turn_, view_, &network_, &book_, this, start.former),
-                Successors(&turn_, view_, this),
+                Successors(&turn_, view_, this, start.former.empty()),
                 Doorkeeper(&turn_, view_, &streams_, &network_, &prober_, this)},
       guests_(&turn_, view_, &streams_) {
   MUSTER_CHECK(options.Validate().ok());
@@ -114,7 +114,9 @@ absl::Status Node::SetTags(TimePoint now, wire::Tags tags, Effects& effects) {
 absl::Status Node::SetAddress(TimePoint now, const Address& address, Effects& effects) {
   const Impl::Call call(*impl_, now, effects);
   absl::Status status = impl_->self_.SetAddress(address);
-  if (status.ok()) impl_->joining_.OnMove();
+  if (!status.ok()) return status;
+  impl_->joining_.OnMove();
+  impl_->arrivals_.successors.OnMove();
   return status;
 }
 

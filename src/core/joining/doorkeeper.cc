@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/core/joining/successors.h"
 
 namespace muster::core {
 namespace {
@@ -147,6 +148,8 @@ void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer) {
   if (visitor->IsRefusedBy(answer)) {
     return Refuse(stream, visitor->refusal, visitor->holder);
   }
+  // Only the joiner's own response proves that it has the address now.
+  if (visitor->refusal == wire::JoinVerdict::kAddressTaken) return ProbeJoiner(*visitor);
   const MemberView* holder = view_.FindOther(visitor->holder);
   if (visitor->holder != visitor->joiner.id && holder != nullptr && !holder->is_tombstone()) {
     claims_.State(view_.ClaimOn(*holder, wire::State::kLeft, wire::Reason::kReplaced));
@@ -172,7 +175,23 @@ void Doorkeeper::OnJoiner(StreamId stream, bool has_answered) {
   if (!HasPlaceFor(visitor->joiner.id)) {
     return Refuse(stream, wire::JoinVerdict::kFull, turn_.identity.id);
   }
+  ReplaceAtAddress(*visitor);
   Admit(stream, visitor->joiner, visitor->epoch_known);
+}
+
+// The joiner has responded at its address, so no other member is there. One that it does not
+// replace is left to the failure detector.
+void Doorkeeper::ReplaceAtAddress(const Visitor& visitor) {
+  const wire::Attributes& joiner = *visitor.joiner.attributes;
+  std::vector<wire::Update> claims;  // a claim can move members
+  for (const uint32_t index : view_.table().AllAt(joiner.address)) {
+    const MemberView& former = view_.table()[index];
+    if (index != 0 && former.id() != visitor.joiner.id && !former.has_left() &&
+        IsSuccessor(joiner, visitor.epoch_known == 0, former.attributes())) {
+      claims.push_back(view_.ClaimOn(former, wire::State::kLeft, wire::Reason::kReplaced));
+    }
+  }
+  for (const wire::Update& claim : claims) claims_.State(claim);
 }
 
 void Doorkeeper::Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other) {

@@ -77,6 +77,7 @@ class Doorkeeper : public Part {
   bool FindHolder(bool is_cleared, Visitor* visitor) const;
   void ProbeHolder(const Visitor& visitor);
   void ProbeJoiner(const Visitor& visitor);
+  void ReplaceAtAddress(const Visitor& visitor);
   void Wait(const Visitor& visitor);
   std::optional<Visitor> EndWait(StreamId stream);
   void Admit(StreamId stream, const wire::Update& joiner, uint64_t epoch_known);

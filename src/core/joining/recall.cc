@@ -6,6 +6,7 @@
 
 #include "src/base/check.h"
 #include "src/core/common/lists.h"
+#include "src/core/joining/successors.h"
 #include "src/wire/attributes.h"
 #include "src/wire/level.h"
 
@@ -27,7 +28,7 @@ Recall::Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* b
   for (wire::Update member : former) {
     MUSTER_CHECK(member.attributes.has_value());
     if (member.state == wire::State::kPruned || book_.IsForgotten(member)) continue;
-    if (HasMemory(*member.attributes)) with_memory_.insert(member.id);
+    remembered_[member.id] = HasMemory(*member.attributes);
     if (member.state > wire::State::kFailed || Knows(member.id)) continue;
     if (WasLive(member)) member.reason = wire::Unconfirmed(wire::Reason::kHostUnreachable);
     Count(member, +1);
@@ -117,7 +118,8 @@ void Recall::OnChange(const Change& change) {
 
 // A member that we remember has forgotten us.
 void Recall::OnWelcome(const wire::StreamMessage& answer) {
-  if (answer.epoch_known != 0 || !with_memory_.contains(answer.sender)) return;
+  const auto peer = remembered_.find(answer.sender);
+  if (answer.epoch_known != 0 || peer == remembered_.end() || !peer->second) return;
   const wire::Update* now = FindBy(answer.updates, &wire::Update::id, answer.sender);
   if (now && now->attributes && HasMemory(*now->attributes)) ForgetAwaited();
 }
@@ -169,7 +171,12 @@ void Recall::StateReplaced() {
   const MemberTable& table = view_.table();
   for (const wire::Update* member : Awaited()) {
     const wire::Attributes& held = *member->attributes;
-    if (!table.FindByName(held.name).empty() || !table.FindByAddress(held.address).empty()) {
+    const auto replaces = [&](uint32_t index) {
+      const bool is_new_host = index != 0 && !remembered_.contains(table[index].id());
+      return IsSuccessor(table[index].attributes(), is_new_host, held);
+    };
+    if (std::ranges::any_of(table.FindByName(held.name), replaces) ||
+        std::ranges::any_of(table.FindByAddress(held.address), replaces)) {
       State(*member, wire::State::kLeft, wire::Reason::kReplaced);
     }
   }
@@ -184,7 +191,7 @@ bool Recall::IsSpeaker() const {
 void Recall::Run() {
   if (turn_.now < next()) return;
   look_at_ = TimePoint::Never();
-  if (former_.empty()) return with_memory_.clear();
+  if (former_.empty()) return remembered_.clear();
   StateReplaced();
   const TimePoint end = turn_.started + turn_.options.recall_patience() +
                         (IsSpeaker() ? Duration() : turn_.options.tolerance);

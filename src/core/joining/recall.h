@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "src/base/address.h"
@@ -68,7 +67,8 @@ class Recall : public Part {
   AddressBook& book_;
   Claims& claims_;
   std::map<HostId, wire::Update> former_;  // `reason` is the one to state
-  std::set<HostId> with_memory_;           // should remember us; also those that are back
+  // All members of the last run, also those that are back. True: it should remember us, too.
+  std::map<HostId, bool> remembered_;
   size_t not_back_ = 0;
   size_t missed_ = 0;
   TimePoint look_at_ = TimePoint::Never();

@@ -31,14 +31,19 @@ bool Replaces(const MemberView& heir, const MemberView& failed, bool has_its_add
   return began_later || changed_later;
 }
 
-// Adds the member at `index` if it is replaced, and those that it replaces.
-void AddReplaced(const MemberTable& table, uint32_t index, std::set<uint32_t>* replaced) {
+// Adds the member at `index` if it is replaced, and those that it replaces. The table does not show
+// whether another member was new when it got its address, so each host decides that for itself.
+void AddReplaced(const MemberTable& table, uint32_t index, bool is_new_host,
+                 std::set<uint32_t>* replaced) {
   const wire::Attributes& own = table[index].attributes();
   for (const bool by_address : {true, false}) {
     for (const uint32_t other : by_address ? table.AllAt(own.address) : table.AllNamed(own.name)) {
       for (const auto& [heir, former] : {std::pair(index, other), std::pair(other, index)}) {
         const bool has_failed = former != 0 && table[former].state == wire::State::kFailed;
-        if (has_failed && Replaces(table[heir], table[former], by_address))
+        if (has_failed &&
+            IsSuccessor(table[heir].attributes(), heir == 0 && is_new_host,
+                        table[former].attributes()) &&
+            Replaces(table[heir], table[former], by_address))
           replaced->insert(former);
       }
     }
@@ -60,7 +65,8 @@ void Successors::Run() {
   std::set<uint32_t> replaced;
   for (size_t i = 0; i < kLookedAtOnce && !changed_.empty(); ++i, changed_.pop_back()) {
     const int64_t index = view_.table().IndexOf(changed_.back());
-    if (index >= 0) AddReplaced(view_.table(), static_cast<uint32_t>(index), &replaced);
+    if (index >= 0)
+      AddReplaced(view_.table(), static_cast<uint32_t>(index), is_new_host_, &replaced);
   }
   if (changed_.empty()) changed_.shrink_to_fit();
   look_at_ = changed_.empty() ? TimePoint::Never() : turn_.now + Duration::Millis(1);
