@@ -635,7 +635,8 @@ void Node::Impl::Sampled(const HostId& id) { sick_.Review(id); }
 
 void Node::Impl::Ended(const Flight& flight, const ProbeAnswer& answer) {
   if (flight.kind == ProbeKind::kVote) return voter_.OnProbeEnded(flight, answer);
-  if (flight.kind == ProbeKind::kDoor) return arrivals_.door.OnHolder(flight.request, answer);
+  if (flight.kind == ProbeKind::kDoor)
+    return arrivals_.door.OnHolder(flight.request, answer, flight.stream_refused);
   if (flight.kind == ProbeKind::kJoiner) return OnJoinProbed(flight.request, answer.answered);
   if (!answer.answered) judge_.OnSilence(flight);
 }

@@ -48,8 +48,10 @@ JoinResult ResultOfJoin(const std::string& target, const Address& address, const
       Problem::Of(address.is_set() ? error : error.At(target))};
 }
 
-// An attempt ends before kJoinFor, unless the look-up of a name has taken time.
-Error Silence(const std::string& target) {
+// An attempt ends before kJoinFor, unless the look-up of a name has taken time, or the agent is
+// waiting for its own name to become free.
+Error Silence(const std::string& target, const Error& last_error) {
+  if (last_error.Is(errors::kPeerBusy)) return last_error;
   const std::string fact = absl::StrCat("no response within ", FormatDuration(kJoinFor));
   if (Address::Parse(target).ok()) return {errors::kPeerSilent, fact, "check that the host is up"};
   return {errors::kNameServerSilent, fact,
@@ -60,11 +62,12 @@ Error Silence(const std::string& target) {
 // Answers after the last result, or after kJoinFor.
 Outcome Join(Backend& backend, Call& call, const std::vector<std::string>& targets) {
   const auto answer = std::make_shared<JoinAnswer>();
-  const auto finish = [answer, targets] {
+  const auto finish = [&backend, answer, targets] {
     JoinAnswer whole = *answer;
     for (const std::string& target : targets) {
       if (std::ranges::count(answer->results, target, &JoinResult::target) > 0) continue;
-      whole.results.push_back(ResultOfJoin(target, Address(), Silence(target)));
+      whole.results.push_back(
+          ResultOfJoin(target, Address(), Silence(target, backend.status().last_join_error)));
     }
     return MakeReply(std::move(whole));
   };

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,6 +29,8 @@ struct JoinOptions {
 
 constexpr char kJoinPath[] = "/v1/join";
 constexpr size_t kJoinAddressesMax = 64;  // of one request
+constexpr Duration kBusyPeerTimeout = Duration::Seconds(300);
+constexpr Duration kBusyPeerPause = Duration::Millis(500);
 
 Error ErrorOfResult(const api::JoinResult& result) {
   if (!result.problem) return ReadOlderJoinError(result.error);
@@ -134,6 +137,22 @@ Failure ExplainSilence(const Context& context, Failure failure) {
   return failure;
 }
 
+// A replacement host is admitted when the member that had its name has failed. That can take longer
+// than one request.
+Result<Answer<api::JoinAnswer>> RequestJoin(Context& context, const std::string& body) {
+  const TimePoint end = context.clock.Now() + context.TimeoutOr(kBusyPeerTimeout);
+  for (bool is_first = true;; is_first = false) {
+    auto answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, body);
+    if (!answer.ok() || answer->joined > 0 || context.clock.Now() >= end) return answer;
+    const auto busy = std::ranges::find_if(answer->results, [](const api::JoinResult& result) {
+      return result.problem && ErrorOfResult(result).Is(errors::kPeerBusy);
+    });
+    if (busy == answer->results.end()) return answer;
+    if (is_first) context.output.Talk("still trying: " + TerminalSafe(busy->problem->message));
+    context.clock.Pause(kBusyPeerPause);
+  }
+}
+
 Outcome RunJoin(Context& context, const JoinOptions& options) {
   Result<std::vector<std::string>> addresses = CollectAddresses(context, options);
   if (!addresses.ok()) return addresses.failure();
@@ -144,14 +163,14 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
     if (!keys.ok()) return keys.failure();
     request.keys = *std::move(keys);
   }
-  auto answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, BodyOf(request));
+  auto answer = RequestJoin(context, BodyOf(request));
   if (answer.ok() && answer->needs_restart.value_or(false)) {
     context.output.Talk(
         "the agent has saved the encryption key; restarting it, because it was started without "
         "one");
     const auto restarted = RestartAgent(context);
     if (!restarted.ok()) return restarted.failure();
-    answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, without_keys);
+    answer = RequestJoin(context, without_keys);
   }
   if (!answer.ok()) return ExplainSilence(context, answer.failure());
   PrintJoined(context.output, *answer);

@@ -142,7 +142,7 @@ void Doorkeeper::ProbeHolder(const Visitor& visitor) {
   if (!prober_.Probe(*holder, order)) OnHolder(visitor.stream, {true, visitor.holder, 0});
 }
 
-void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer) {
+void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer, bool is_port_closed) {
   std::optional<Visitor> visitor = EndWait(stream);
   if (!visitor) return;
   if (visitor->IsRefusedBy(answer)) {
@@ -152,6 +152,10 @@ void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer) {
   if (visitor->refusal == wire::JoinVerdict::kAddressTaken) return ProbeJoiner(*visitor);
   const MemberView* holder = view_.FindOther(visitor->holder);
   if (visitor->holder != visitor->joiner.id && holder != nullptr && !holder->is_tombstone()) {
+    // Only the failure detector can tell a pause from a crash.
+    if (holder->is_up() && !answer.answered && !is_port_closed) {
+      return Refuse(stream, wire::JoinVerdict::kRetry, visitor->holder);
+    }
     claims_.State(view_.ClaimOn(*holder, wire::State::kLeft, wire::Reason::kReplaced));
   }
   // Other members may have the joiner's name or address. Its id was checked first and is cleared.

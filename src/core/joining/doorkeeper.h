@@ -60,8 +60,9 @@ class Doorkeeper : public Part {
   void OnWrongCluster(StreamId stream);
   // Refuses a joiner that only remembers our address from another host.
   void OnWrongHost(StreamId stream);
-  // The member that conflicts with the joiner on this stream was probed.
-  void OnHolder(StreamId joiner, const ProbeAnswer& answer);
+  // The member that conflicts with the joiner on this stream was probed. `is_port_closed`: its host
+  // refused the connection.
+  void OnHolder(StreamId joiner, const ProbeAnswer& answer, bool is_port_closed = false);
   // The joiner was probed at the address that it advertises.
   void OnJoiner(StreamId joiner, bool has_answered);
   void OnStreamEnded(StreamId stream) { TakeBy(visitors_, &Visitor::stream, stream); }

@@ -64,6 +64,9 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
               "the peer rejected the join for a reason that this version does not know",
               "upgrade this agent"};
     case wire::JoinVerdict::kRetry:
+      if (answer.other_id.is_zero()) break;
+      return {errors::kPeerBusy, "the name is held by " + other + ", which is not responding",
+              "wait until that member is marked as failed, or choose another --name"};
     case wire::JoinVerdict::kAccepted:
       break;
   }

@@ -29,6 +29,8 @@ class Joiner {
     bool hint = false;      // from a datastore
     HostId target = {};     // the member that is expected there; zero: any host will do
     bool is_knock = false;  // of a member, whom no refusal stops
+    // Since when it waits for an unresponsive member with our name to fail.
+    TimePoint deferred_at = TimePoint::Never();
   };
 
   Joiner(const Address& self, Duration retry_max) : self_(self), retry_max_(retry_max) {}

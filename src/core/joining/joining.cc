@@ -201,8 +201,28 @@ bool Joining::OnAnswer(StreamId stream, const wire::StreamMessage& answer) {
   const bool is_final = !is_busy && answer.verdict != wire::JoinVerdict::kUnreachable &&
                         answer.verdict != wire::JoinVerdict::kOther;
   const std::string who = streams_.Find(stream)->peer.ToString();
-  EndAttempt(stream, RefusalError(answer, turn_.identity).At(who), answer.other_id, is_final);
+  const Error error = RefusalError(answer, turn_.identity).At(who);
+  if (is_busy && !answer.other_id.is_zero() && Defer(stream, error)) return false;
+  EndAttempt(stream, error, answer.other_id, is_final);
   return false;
+}
+
+// Repeats an attempt until the member that has our name responds or fails. The peer's probe of that
+// member sets the pace. Returns false if the attempt must end instead.
+bool Joining::Defer(StreamId stream, const Error& reason) {
+  Joiner::Attempt attempt = *joiner_.Find(stream);
+  attempt.deferred_at = std::min(attempt.deferred_at, turn_.now);
+  if (attempt.is_knock || turn_.now - attempt.deferred_at > turn_.options.recall_patience()) {
+    return false;
+  }
+  joiner_.Finish(stream, reason);
+  streams_.Close(stream);
+  Start(attempt, turn_.options.stream_budget);
+  // Without the id of the request, this event explains the wait, but ends no command.
+  Event& event = turn_.out.effects().AddEvent(EventType::kJoinTried);
+  event.address = attempt.address;
+  event.SetError(reason);
+  return true;
 }
 
 void Joining::NoteMerge(StreamId stream, const wire::StreamMessage& answer) {
@@ -252,6 +272,9 @@ void Joining::EndAttempt(StreamId stream, const Error& error, const HostId& hold
 
 JoinState Joining::state() const {
   if (joiner_.joined() || view_.others_up() > 0) return JoinState::kJoined;
+  for (const Joiner::Attempt& attempt : joiner_.attempts()) {
+    if (!attempt.deferred_at.is_never()) return JoinState::kJoining;
+  }
   if (hints_.IsJoining(turn_.now) && (hints_.has_waves() || joiner_.hint_attempts() > 0)) {
     return JoinState::kJoining;
   }

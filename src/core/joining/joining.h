@@ -94,6 +94,7 @@ class Joining : public Part {
 
  private:
   void Start(Joiner::Attempt attempt, Duration budget);
+  bool Defer(StreamId stream, const Error& reason);
   void Rejoin();
   void Dial(const MemberView& member, bool is_knock);
   void EndAttempt(StreamId stream, const Error& error, const HostId& holder = HostId(),

@@ -49,6 +49,15 @@ TEST_F(JoinTest, ARemedyInTheErrorIsSaidAsSuch) {
   EXPECT_TRUE(err_.ends_with("\n  you advertise a; I see b\n  try: set --advertise b\n")) << err_;
 }
 
+TEST_F(JoinTest, AsksAgainWhileThePeerCannotDecide) {
+  agent_.On("POST /v1/join",
+            R"({"joined":0,"results":[{"address":"x:1","ok":false,"error":"e","problem":)"
+            R"({"code":"unavailable","cause":"peer_busy","message":"name is held","hint":""}}]})");
+  agent_.On("POST /v1/join", kOne);
+  EXPECT_EQ(Run("join x:1"), ExitCode::kOk);
+  EXPECT_EQ(err_, "still trying: name is held\n");
+}
+
 TEST_F(JoinTest, AMissingNetworkIsNotBlamedOnThePeer) {
   for (const std::string error : {"x:1: unreachable", "name does not resolve: Temporary failure"}) {
     agent_.On("POST /v1/join",

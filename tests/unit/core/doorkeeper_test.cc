@@ -57,8 +57,8 @@ class DoorHarness : public ProbingHarness {
   }
   bool IsProbing(uint64_t holder) { return prober.IsProbing(IdOf(holder), ProbeKind::kDoor); }
   // What came of the probe of the holder.
-  void EndProbe(const ProbeAnswer& answer) {
-    door.OnHolder(kStream, answer);
+  void EndProbe(const ProbeAnswer& answer, bool is_port_closed = false) {
+    door.OnHolder(kStream, answer, is_port_closed);
     AnswerAsJoiner(IdOf(kJoinerNumber), kStream);
     AnswerAsJoiner(IdOf(1), kStream);
   }
@@ -136,10 +136,21 @@ TEST(DoorkeeperTest, AJoinerIsRefusedIfTheHolderOfItsNameOrAddressAnswers) {
   EXPECT_EQ(verdict(Changed(kPlain, "new", DoorHarness::AddressOf(1))), JoinVerdict::kAddressTaken);
 }
 
-TEST(DoorkeeperTest, AHolderThatDoesNotAnswerIsReplaced) {
+TEST(DoorkeeperTest, ASilentHolderKeepsItsNameUnlessItIsAwayOrLeaving) {
+  for (const State state : {State::kAlive, State::kSuspect, State::kAway, State::kLeaving}) {
+    DoorHarness h;
+    h.Merge(Full(1, kFirst + 1, state));
+    h.Join(Changed(kPlain, "m1", DoorHarness::AddressOf(kJoinerNumber)));
+    h.EndProbe({});
+    EXPECT_EQ(h.Answer().verdict, wire::IsUp(state) ? JoinVerdict::kRetry : JoinVerdict::kAccepted);
+    EXPECT_EQ(h.StateOf(1), wire::IsUp(state) ? state : State::kLeft);
+  }
+}
+
+TEST(DoorkeeperTest, AHolderWhosePortIsClosedIsReplaced) {
   DoorHarness h;
   h.Join(Changed(kPlain, "m1", DoorHarness::AddressOf(kJoinerNumber)));
-  h.EndProbe({});
+  h.EndProbe({}, /*is_port_closed=*/true);
   EXPECT_EQ(h.Answer().verdict, JoinVerdict::kAccepted);
   EXPECT_EQ(h.StateOf(1), State::kLeft);
   ASSERT_EQ(h.stated.size(), 1u);
@@ -150,7 +161,7 @@ TEST(DoorkeeperTest, EachHolderIsProbedInItsTurn) {
   DoorHarness h;
   h.Join(Changed(kPlain, "m1", DoorHarness::AddressOf(2)));
   EXPECT_FALSE(h.IsProbing(2));
-  h.EndProbe({});
+  h.EndProbe({}, /*is_port_closed=*/true);
   EXPECT_FALSE(h.IsAnswered());
   EXPECT_TRUE(h.IsProbing(2));
   h.EndProbe({.answered = true, .id = IdOf(2)});
