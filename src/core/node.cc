@@ -39,7 +39,7 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       book_(&turn_, view_, start.former),
       joining_(&turn_, view_, book_, &streams_, &prober_),
       arrivals_{Healer(&turn_, view_, book_, &joining_, &prober_),
-                Recall(&turn_, view_, &network_, &book_, this, start.former),
+                Recall(&turn_, view_, &network_, &prober_, &book_, this, start.former),
                 Successors(&turn_, view_, this, start.former.empty()),
                 Doorkeeper(&turn_, view_, &streams_, &network_, &prober_, this)},
       guests_(&turn_, view_, &streams_) {

@@ -363,6 +363,7 @@ void Node::Impl::OnStreamAck(StreamId stream) {
   wire::StreamMessage& ack = in_.frame;
   const Source source = view_.OnStream(ack.sender, streams_.Find(stream)->peer, true);
   if (!prober_.OnStreamAck(stream, &ack)) return;
+  arrivals_.recall.OnUptime(ack.sender, ack.running_ms);
   if (ack.view.has_value()) CompareCells(ack.sender, *ack.view, true);
   if (source.known && detours_.IsNeeded(source.from)) {
     guests_.OnUnknownDigests(source);

@@ -14,6 +14,7 @@ namespace muster::core {
 namespace {
 
 constexpr Duration kRecallLookEvery = Duration::Seconds(1);
+constexpr size_t kUptimeCandidatesMax = 16;
 
 // Agents of the first level remember nobody.
 bool HasMemory(const wire::Attributes& agent) { return wire::LevelOf(agent) > wire::Level::kFirst; }
@@ -22,9 +23,14 @@ bool WasLive(const wire::Update& member) { return member.state < wire::State::kF
 
 }  // namespace
 
-Recall::Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* book, Claims* claims,
-               const std::vector<wire::Update>& former)
-    : Part(turn), view_(view), network_(*network), book_(*book), claims_(*claims) {
+Recall::Recall(Turn* turn, const View& view, OwnNetwork* network, Prober* prober, AddressBook* book,
+               Claims* claims, const std::vector<wire::Update>& former)
+    : Part(turn),
+      view_(view),
+      network_(*network),
+      prober_(*prober),
+      book_(*book),
+      claims_(*claims) {
   for (wire::Update member : former) {
     MUSTER_CHECK(member.attributes.has_value());
     if (member.state == wire::State::kPruned || book_.IsForgotten(member)) continue;
@@ -113,7 +119,27 @@ void Recall::OnChange(const Change& change) {
   }
   const auto patience = static_cast<uint64_t>(turn_.options.recall_patience().micros());
   const bool is_elder = member.attributes().boot + patience < turn_.identity.attributes.boot;
-  if (member.is_up() && !member.is_recalled() && is_elder) ForgetAwaited();
+  if (!member.is_up() || member.is_recalled() || !is_elder) return;
+  if (earlier_.empty()) look_at_ = turn_.now;
+  std::erase(earlier_, member.id());
+  if (earlier_.size() < kUptimeCandidatesMax) earlier_.push_back(member.id());
+}
+
+// Only a ping over TCP returns the uptime.
+void Recall::AskUptime() {
+  std::erase_if(earlier_,
+                [this](const HostId& id) { return !view_.Has(id) || !view_.Find(id)->is_up(); });
+  if (earlier_.empty()) return;
+  prober_.Probe(
+      *view_.Find(earlier_.front()),
+      {.kind = ProbeKind::kConfirm, .paths = Prober::Paths::kOwnAtOnce, .needs_stream = true});
+  std::ranges::rotate(earlier_, earlier_.begin() + 1);
+}
+
+void Recall::OnUptime(const HostId& id, uint64_t running_ms) {
+  if (std::erase(earlier_, id) == 0) return;
+  const Duration needed = turn_.now - turn_.started + turn_.options.recall_patience();
+  if (running_ms == 0 || running_ms > static_cast<uint64_t>(needed.millis())) ForgetAwaited();
 }
 
 // A member that we remember has forgotten us.
@@ -192,7 +218,8 @@ void Recall::Run() {
   if (turn_.now < next()) return;
   look_at_ = TimePoint::Never();
   if (former_.empty()) return remembered_.clear();
-  StateReplaced();
+  AskUptime();
+  if (earlier_.empty()) StateReplaced();
   const TimePoint end = turn_.started + turn_.options.recall_patience() +
                         (IsSpeaker() ? Duration() : turn_.options.tolerance);
   if (turn_.now < end) {

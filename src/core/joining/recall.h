@@ -14,6 +14,7 @@
 #include "src/core/joining/address_book.h"
 #include "src/core/members/view.h"
 #include "src/core/network/own_network.h"
+#include "src/core/probing/prober.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -23,8 +24,8 @@ namespace muster::core {
 class Recall : public Part {
  public:
   // `former`: what MemoryOf() returned in the last run.
-  Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* book, Claims* claims,
-         const std::vector<wire::Update>& former);
+  Recall(Turn* turn, const View& view, OwnNetwork* network, Prober* prober, AddressBook* book,
+         Claims* claims, const std::vector<wire::Update>& former);
 
   // Of whom the next run should know, and what.
   std::vector<HostId> Ids() const;
@@ -43,6 +44,8 @@ class Recall : public Part {
   void OnChange(const Change& change);
   // A peer has admitted us. Call it before the claims of the answer are merged.
   void OnWelcome(const wire::StreamMessage& answer);
+  // A member has reported its uptime. Agents before 0.14.0 report 0.
+  void OnUptime(const HostId& id, uint64_t running_ms);
   // A host answers at this address, but no agent of our cluster does.
   void OnRefusal(const Address& address);
   // Ends the wait for one member, if it is awaited.
@@ -59,16 +62,20 @@ class Recall : public Part {
   void ForgetAwaited();
   uint32_t AgeOf(const wire::Update& member) const;
   void State(const wire::Update& member, wire::State state, wire::Reason reason);
+  void AskUptime();
   void StateReplaced();
   bool IsSpeaker() const;
 
   const View& view_;
   OwnNetwork& network_;
+  Prober& prober_;
   AddressBook& book_;
   Claims& claims_;
   std::map<HostId, wire::Update> former_;  // `reason` is the one to state
   // All members of the last run, also those that are back. True: it should remember us, too.
   std::map<HostId, bool> remembered_;
+  // By their own clocks, these members started long before us. Their uptime will decide.
+  std::vector<HostId> earlier_;
   size_t not_back_ = 0;
   size_t missed_ = 0;
   TimePoint look_at_ = TimePoint::Never();

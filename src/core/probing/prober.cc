@@ -526,9 +526,7 @@ void Prober::OnStreamOpened(StreamId stream) {
 void Prober::OnStreamPing(StreamId stream, const Source& source) {
   wire::StreamMessage& ack = turn_.out.DraftFrame(wire::StreamType::kAck);
   ack.view = view_.table().view_cell();
-  if (source.sender == turn_.identity.id) {
-    ack.running_ms = static_cast<uint64_t>((turn_.now - turn_.started).millis()) + 1;
-  }
+  ack.running_ms = static_cast<uint64_t>((turn_.now - turn_.started).millis()) + 1;
   if (source.is_misled) view_.AppendTold(view_.table().self(), false, &turn_.out.pieces());
   view_.AppendAccusation(source.sender, &turn_.out.pieces(), true);
   turn_.out.SendFrame(stream);
