@@ -136,10 +136,11 @@ bool AddressBook::IsReaped(const wire::Update& claim) const {
 
 std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) const {
   const wire::Update* known = LeaveOf(claim.id);
-  // A probation can last longer than the tombstone of its bar.
+  // A frozen host can still list a removed member as up. If that member does run, it refutes this.
   for (const Entry& entry : forgotten_) {
-    const bool is_barred = entry.claim.id == claim.id && entry.claim.incarnation.is_barred();
-    if (is_barred && wire::IsUp(claim.state) && !view_.Has(claim.id)) known = &entry.claim;
+    if (entry.claim.id == claim.id && claim.state < wire::State::kFailed && !view_.Has(claim.id)) {
+      known = &entry.claim;
+    }
   }
   if (known == nullptr ||
       CompareClaims({known->incarnation, known->state}, {claim.incarnation, claim.state}) <= 0) {
