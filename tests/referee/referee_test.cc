@@ -53,6 +53,13 @@ INSTANTIATE_TEST_SUITE_P(
                   "n=6 join=1; cut at=10 len=12 times=2 gap=10 hosts=1,2,3"),
         std::pair("ASmallRackIsCutOffThreeTimes",
                   "n=12 join=1; cut at=10 len=14 times=3 gap=10 hosts=1,2,3"),
+        std::pair("ASenderLeavesAndAllRestart",
+                  "seed=1024221 n=3 join=1; cut at=23 len=84 how=2 hosts=1; leave at=45 len=9999 "
+                  "hosts=3; off at=64 len=11 hosts=2,3,1"),
+        std::pair(
+            "ASenderFailsAndAllRestart",
+            "seed=1603749 n=7 forget=86400 join=1; pause at=114 len=82 hosts=7; remove at=128 "
+            "len=20 how=1 hosts=6; off at=144 len=9 how=1 hosts=7,5,6,2,4,1,3"),
         std::pair("AHostIsForgotten", "n=4 forget=60 join=1; cut at=10 len=120 hosts=3"),
         std::pair(
             "AHostIsForgottenOnProbation",

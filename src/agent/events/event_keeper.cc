@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -122,12 +123,15 @@ void EventKeeper::Load(uint64_t epoch) {
     if (start_.away > kAwayCredibleMax) cursor.read_at.reset();
     cursors_.Restore(std::move(cursor), &backlog_.next());
   }
-  for (const store::JournalSender& sender : past.senders) {
-    start_.senders.push_back({sender.sender, sender.last, sender.sent_at});
-  }
+  std::set<HostId> with_gap;
   for (const JournalEntry& entry : past.entries) {
     ids_.NoteStored(entry.place);
     if (entry.event) start_.history.push_back(entry.event);
+    if (entry.kind == JournalEntry::Kind::kGap) with_gap.insert(entry.sender);
+  }
+  for (const store::JournalSender& each : past.senders) {
+    start_.senders.push_back(
+        {each.sender, each.last, each.sent_at, with_gap.contains(each.sender)});
   }
   start_.retained = std::move(past.retained);
 }

@@ -64,10 +64,12 @@ Events::Events(const GuestTools& tools, const Start& start)
     if (start.away <= kMemory && event->sent_at >= turn_.now - kMemory) history_.Add(event);
   }
   for (const SenderMark& mark : start.senders) {
-    if (mark.sender != turn_.identity.id) continue;
-    outgoing_.SetLast(mark.last, mark.sent_at);
-    // Nobody else can be sure that these events are lost.
-    history_.NoteDroppedBefore(mark.sender, mark.last, turn_.now);
+    const bool is_own = mark.sender == turn_.identity.id;
+    if (is_own) outgoing_.SetLast(mark.last, mark.sent_at);
+    // Other events that the history lacks were sent before this member joined, and may still exist.
+    if (is_own || (mark.has_gap && marks_.Find(mark.sender) != nullptr)) {
+      history_.NoteDroppedBefore(mark.sender, mark.last, turn_.now);
+    }
   }
   checks_.ShowDigest();
 }

@@ -24,6 +24,7 @@ struct SenderMark {
   HostId sender;
   Sequence last;
   TimePoint sent_at;
+  bool has_gap = false;  // the stored history has dropped or missed some of its events
 };
 
 // What the retained set holds, in the words of its users: for the errors when it is full.

@@ -21,10 +21,12 @@ void EventDisk::Write(const core::EventReport& report, const Limits& limits) {
     values_[{event->name, event->key}] = event;
   }
   if (report.kind == WrittenKind::kBegin) return;
+  if (report.kind == WrittenKind::kGap) with_gap_.insert(report.sender);
   log_.push_back(report);
   if (event != nullptr) log_bytes_ += event->BytesIn(limits.bytes_max);
   while (log_.size() > limits.events_max || log_bytes_ > limits.bytes_max) {
     if (log_.front().event != nullptr) log_bytes_ -= log_.front().event->BytesIn(limits.bytes_max);
+    if (log_.front().kind == WrittenKind::kEvent) with_gap_.insert(log_.front().event->sender);
     log_.pop_front();
   }
 }
@@ -36,7 +38,7 @@ core::events::Start EventDisk::Begin(TimePoint now, const Limits& limits) {
   if (is_used_) start.away = now - ended_at_;
   is_used_ = true;
   for (const auto& [id, sender] : senders_) {
-    start.senders.push_back({id, sender.last, sender.sent_at});
+    start.senders.push_back({id, sender.last, sender.sent_at, with_gap_.contains(id)});
   }
   for (const core::EventReport& report : log_) {
     if (report.event != nullptr) start.history.push_back(report.event);

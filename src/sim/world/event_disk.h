@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -60,6 +61,7 @@ class EventDisk {
   absl::btree_map<HostId, Sender> senders_;
   absl::btree_map<Key, UserEventRef> values_;  // by name and key
   std::deque<core::EventReport> log_;
+  std::set<HostId> with_gap_;  // like the journal, the disk remembers whose events it has lost
   size_t log_bytes_ = 0;
   bool is_used_ = false;
   TimePoint ended_at_;
