@@ -20,6 +20,7 @@ class FormerMembersTest : public ::testing::Test {
     const int host = cluster_.AddHost("n" + std::to_string(cluster_.size() + 1));
     cluster_.config(host).seeds = {DefaultAddress(0)};
     cluster_.config(host).options.tombstone_for = Duration::Seconds(kForgetAfter);
+    cluster_.config(host).options.tombstone_quiet = Duration::Seconds(kForgetAfter / 4);
     return host;
   }
   void Pass(int seconds) { cluster_.RunFor(Duration::Seconds(seconds)); }
