@@ -16,6 +16,7 @@
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/requests/incident_list.h"
 #include "src/api/requests/member_list.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
@@ -230,6 +231,15 @@ Outcome ShowHistory(Context& context, Call& call) {
           return kLater;
         });
       });
+}
+
+Outcome ListIncidents(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(const HistoryQuery period, ParseQuery(context, call.target()));
+  return ReadHistory(context, call, {.wants_last = true},
+                     [&context, &call, period](std::vector<StreamEvent> all) {
+                       return RespondWithIncidents(context, call, std::move(all), period.since_us,
+                                                   period.until_us);
+                     });
 }
 
 Outcome SetCursor(Context& context, Call& call) {

@@ -65,6 +65,8 @@ constexpr Route kRoutes[] = {
      "streams events as they happen"},
     {"GET", "/v1/history", Right::kRead, "since until name type limit", ShowHistory,
      "lists the events of the last week"},
+    {"GET", "/v1/incidents", Right::kRead, "since until", ListIncidents,
+     "lists the incidents of the last week"},
     {"POST", "/v1/user-events", Right::kUse, "", SendUserEvent,
      "sends a user event to all members"},
     {"POST", "/v1/user-events/batch", Right::kUse, "", SendUserEvents,

@@ -63,6 +63,7 @@ Outcome ChangeKeys(Context& context, Call& call);
 // events.cc
 Outcome StreamEvents(Context& context, Call& call);
 Outcome ShowHistory(Context& context, Call& call);
+Outcome ListIncidents(Context& context, Call& call);
 Outcome SetCursor(Context& context, Call& call);
 
 // cursors.cc

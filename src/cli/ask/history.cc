@@ -1,34 +1,25 @@
 #include <algorithm>
-#include <span>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
-#include "absl/strings/str_join.h"
+#include "src/api/incidents/incidents.h"
+#include "src/api/incidents/summary.h"
+#include "src/api/incidents/zone_losses.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/incidents.h"
-#include "src/cli/show/zone_losses.h"
 
 namespace muster::cli {
 namespace {
+
+using api::Incident;
+using api::ZoneLosses;
 
 struct HistoryOptions {
   std::string name;  // of a member; empty: all
   std::string since;
   std::string until;
 };
-
-// "web-1, web-2, web-3 and 9 others".
-std::string Names(const std::vector<std::string>& names, bool all) {
-  constexpr size_t kShown = 5;
-  const size_t shown = all || names.size() <= kShown + 1 ? names.size() : kShown;
-  const std::string text = absl::StrJoin(std::span(names).first(shown), ", ");
-  if (shown == names.size()) return text;
-  return text + " and " + std::to_string(names.size() - shown) + " others";
-}
 
 std::string Lasted(const Incident& incident, int64_t now_us) {
   switch (incident.end) {
@@ -44,36 +35,6 @@ std::string Lasted(const Incident& incident, int64_t now_us) {
   return FormatAge(Duration::Micros(now_us - incident.begin_us)) + " so far";
 }
 
-// "zone ams: all 3 members failed; its link or its power may be down; not back: web-2".
-std::string ZoneSentence(const Incident& incident, bool all) {
-  std::string text = incident.what;
-  if (all) text += " (" + Names(incident.members, all) + ")";
-  text += "; " + incident.why;
-  if (!incident.missing.empty()) text += "; not recovered: " + Names(incident.missing, all);
-  return text;
-}
-
-// Turns "was away" into "were away".
-std::string Plural(const std::string& phrase) {
-  constexpr std::pair<std::string_view, std::string_view> kVerbs[] = {
-      {"was ", "were "}, {"is ", "are "}, {"has ", "have "}};
-  for (const auto& [singular, plural] : kVerbs) {
-    if (phrase.starts_with(singular)) return std::string(plural) + phrase.substr(singular.size());
-  }
-  return phrase;
-}
-
-// "web-1, web-2 failed together; not back: web-2. The host is down, or cut off from the network".
-std::string Sentence(const Incident& incident, bool all) {
-  if (incident.is_lost_zone) return ZoneSentence(incident, all);
-  std::string text = Names(incident.members, all);
-  const std::string phrase = incident.members.size() > 1 ? Plural(incident.what) : incident.what;
-  if (!phrase.empty()) text += (text.empty() ? "" : " ") + phrase;
-  if (!incident.missing.empty()) text += "; not recovered: " + Names(incident.missing, all);
-  if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + incident.why;
-  return text;
-}
-
 std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us,
                           const Output& output) {
   Table table = {"TIME", "LASTED", "NOTICED BY", "WHAT HAPPENED"};
@@ -82,8 +43,8 @@ std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us
     const bool is_open = incident.end == Incident::End::kOpen;
     table.AddRow({time.substr(0, time.find('.')) + "Z",
                   {Lasted(incident, now_us), is_open ? Paint::kBad : Paint::kNone},
-                  incident.by.empty() ? "-" : Names(incident.by, output.is_wide()),
-                  Sentence(incident, output.is_wide())});
+                  incident.by.empty() ? "-" : api::ListNames(incident.by, output.is_wide()),
+                  api::Summarize(incident, output.is_wide())});
   }
   return table.Render(output);
 }

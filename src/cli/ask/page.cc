@@ -28,7 +28,14 @@ Outcome RunPage(Context& context) {
   Output& output = context.output;
   std::string url;
   for (const std::string& each : status->api) {
-    if (!each.starts_with(kSocket)) url = WithHost(each, status->address);
+    if (each.starts_with(kSocket)) continue;
+    url = WithHost(each, status->address);
+    // Loopback clients need no token by default. A certificate is rarely valid for that address.
+    const std::string local =
+        WithHost(each, each.starts_with("http://[") ? "[::1]:" : "127.0.0.1:");
+    if (local != url && each.starts_with("http:")) {
+      output.Talk("On the agent's host, open " + TerminalSafe(local) + "\nOn other hosts, open:");
+    }
   }
   if (!url.empty()) output.DataLine(TerminalSafe(url));
   if (!status->read_socket) {
@@ -39,13 +46,18 @@ Outcome RunPage(Context& context) {
   }
   const std::string tunnel =
       TerminalSafe("ssh -N -L 8080:" + *status->read_socket + " " + context.process.Login());
+  const std::string elsewhere =
+      std::string("If the browser is on another computer, run this command there, then open ") +
+      kLocalPage;
   if (url.empty()) {
+    output.Talk(
+        "To use a browser on this machine, start the agent with --http 127.0.0.1:7980, or add\n"
+        "http = \"127.0.0.1:7980\" to its config file and run 'muster restart'.\n"
+        "Then open http://127.0.0.1:7980/");
+    output.Talk(elsewhere);
     output.DataLine(tunnel);
-    output.Talk(std::string("Run this command on the computer with your browser, then open ") +
-                kLocalPage);
   } else {
-    output.Talk("If the browser is on another computer, run this command there, then open " +
-                std::string(kLocalPage) + "\n  " + tunnel);
+    output.Talk(elsewhere + "\n  " + tunnel);
   }
   output.Talk(
       "Every user of that computer can then read members, tags and events, but cannot change "
@@ -57,10 +69,11 @@ const CommandText kPageText = {
     "page", "", "show how to open the web UI in a browser",
     R"(  muster page
 )",
-    R"(Every agent serves a web UI that shows current problems and a timeline for each member.
+    R"(Every agent serves a web UI that shows current problems, services, members and their history.
 
-If the agent listens on TCP (--http), this command prints the URL of the web UI. Otherwise it prints
-an 'ssh' command that opens a tunnel. Run that command on the computer with your browser.
+If the agent listens on TCP (--http), this command prints the URL of the web UI. Otherwise it shows
+how to enable that. For a browser on another computer, it prints an 'ssh' command that opens a
+tunnel.
 
 Through the tunnel, every user of that computer can read all of the agent's data, but cannot change
 anything.

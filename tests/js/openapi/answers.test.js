@@ -155,6 +155,8 @@ test('events', PATIENCE, async () => {
   assert.ok((await api.call('listHistory')).length > 0);
   await api.call('listHistory',
     { since: '1h', until: '0s', name: 'n*', type: ['member.failed', 'member.left'], limit: 5 });
+  const { incidents } = await api.call('listIncidents', { since: '1h', until: '0s' });
+  assert.ok(incidents.length > 0);
   await api.call('setCursor', { name: 'c', body: { after: id } });
   await until('the cursor has no reader',
     async () => (await api.call('listCursors', { name: 'c' })).cursors[0].readers === 0);

@@ -58,6 +58,7 @@ const std::map<std::string, Right> kNeeded = {
     {"DELETE /v1/presence/{name}", Right::kOperate},
     {"GET /v1/events", Right::kRead},
     {"GET /v1/history", Right::kRead},
+    {"GET /v1/incidents", Right::kRead},
     {"POST /v1/user-events", Right::kUse},
     {"POST /v1/user-events/batch", Right::kUse},
     {"GET /v1/retained", Right::kRead},

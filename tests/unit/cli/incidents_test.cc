@@ -1,4 +1,4 @@
-#include "src/cli/show/incidents.h"
+#include "src/api/incidents/incidents.h"
 
 #include <gtest/gtest.h>
 
@@ -7,6 +7,8 @@
 
 namespace muster::cli {
 namespace {
+
+using api::Incident;
 
 class Incidents : public testing::Test {
  protected:

@@ -1,4 +1,4 @@
-#include "src/cli/show/zone_losses.h"
+#include "src/api/incidents/zone_losses.h"
 
 #include <algorithm>
 #include <string>

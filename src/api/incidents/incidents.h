@@ -2,15 +2,17 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "src/api/incidents/zone_losses.h"
 #include "src/api/schema/schema.h"
-#include "src/cli/show/zone_losses.h"
 
-namespace muster::cli {
+namespace muster::api {
 
-// One line of `muster history`: changes that belong together, in words. Texts are not escaped.
+// One line of `muster history` and the web UI: changes that belong together. Texts are not escaped.
 struct Incident {
   enum class End : uint8_t {
     kNone,     // it took no time
@@ -28,11 +30,16 @@ struct Incident {
   bool is_lost_zone = false;      // `what` is a whole sentence, and needs no names
   bool does_host_answer = false;  // of a member that has failed
   std::vector<std::string> by;    // members that noticed it
+  bool is_failure = false;        // a member or an instance failed, or this agent had a fault
+  std::set<std::string> hosts, services;  // the plain names behind `members`
 };
 
 // Finds the incidents in the changes of a history, in order. `cluster_size` is the number of all
 // members.
-std::vector<Incident> FindIncidents(const std::vector<api::EventAnswer>& events,
-                                    size_t cluster_size, const ZoneLosses& zones = {});
+std::vector<Incident> FindIncidents(const std::vector<EventAnswer>& events, size_t cluster_size,
+                                    const ZoneLosses& zones = {});
+// The same in steps. The arguments must outlive the result.
+InSteps<std::vector<Incident>> FindIncidentsInSteps(std::span<const EventAnswer> events,
+                                                    size_t cluster_size, const ZoneLosses& zones);
 
-}  // namespace muster::cli
+}  // namespace muster::api

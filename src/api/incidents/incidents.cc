@@ -1,4 +1,4 @@
-#include "src/cli/show/incidents.h"
+#include "src/api/incidents/incidents.h"
 
 #include <algorithm>
 #include <functional>
@@ -11,10 +11,8 @@
 #include "src/api/schema/services.h"
 #include "src/model/service_reasons.h"
 
-namespace muster::cli {
+namespace muster::api {
 namespace {
-
-using api::EventAnswer;
 
 // Changes within this time can belong together.
 constexpr int64_t kTogetherUs = 5'000'000;
@@ -71,7 +69,7 @@ class Finder {
   };
 
   // Begins now, unless the member is in trouble already.
-  Trouble& TroubleOf(const api::EventMember& member) {
+  Trouble& TroubleOf(const EventMember& member) {
     return troubles_.try_emplace(member.id, Trouble{member.name, now_us_, {}}).first->second;
   }
   void TakeMember(const EventAnswer& event, const std::string& type);
@@ -111,13 +109,15 @@ class Finder {
   std::map<std::string, size_t> open_;       // of this agent, by type
   std::optional<size_t> start_;              // the last "self.started" but the first
   std::optional<std::string> stop_reason_;   // why this agent stopped
+  // The host and the service behind each entry of Incident::members that is not a plain name.
+  std::map<std::string, std::pair<std::string, std::string>> subjects_;
   int64_t now_us_ = 0;
 };
 
 size_t Finder::Find(const std::string& kind, int64_t begin_us, const std::string& what,
                     const std::string& why) {
   for (size_t i = found_.size(); i-- > 0;) {
-    if (groups_[i].kind != kind || now_us_ - groups_[i].last_us > kTogetherUs) continue;
+    if (now_us_ - groups_[i].last_us > kTogetherUs || groups_[i].kind != kind) continue;
     groups_[i].last_us = now_us_;
     found_[i].begin_us = std::min(found_[i].begin_us, begin_us);
     return i;
@@ -156,6 +156,7 @@ void Finder::Toggle(const EventAnswer& event, bool begins, const std::string& wh
   if (event.member) incident.members.push_back(event.member->name + " (this agent)");
   incident.what = what;
   incident.why = why;
+  incident.is_failure = true;
   open_[event.type] = found_.size();
   found_.push_back(std::move(incident));
   groups_.push_back({event.type, now_us_});
@@ -172,7 +173,7 @@ std::optional<size_t> Finder::ZoneLoss(const EventAnswer& event, int64_t begin_u
   if (loss == zones_.by_event.end()) return std::nullopt;
   const auto [known, is_new] = zone_incidents_.try_emplace(loss->second);
   if (is_new) {
-    const api::LostZone& zone = zones_.losses[loss->second];
+    const LostZone& zone = zones_.losses[loss->second];
     known->second = Find("zone " + event.id, begin_us, zone.what, zone.why);
   }
   Incident& incident = found_[known->second];
@@ -191,6 +192,7 @@ void Finder::Fail(const EventAnswer& event, const std::string& what) {
   if (!trouble.failure) trouble.failure = Find(what + why, trouble.begin_us, what, why);
   Incident& incident = found_[*trouble.failure];
   incident.end = Incident::End::kOpen;
+  incident.is_failure = true;
   incident.does_host_answer = event.reason == "process gone" || event.reason == "process frozen";
   AddOnce(event.member->name, &incident.members);
   AddOnce(event.member->name, &incident.missing);
@@ -274,7 +276,7 @@ void Finder::Started(const EventAnswer& event) {
   open_.clear();
   Incident incident;
   const std::string reason = event.reason.value_or("");
-  const std::optional<int64_t> last_ran = api::ParseTime(event.last_ran.value_or(""));
+  const std::optional<int64_t> last_ran = ParseTime(event.last_ran.value_or(""));
   incident.begin_us = last_ran.value_or(now_us_);
   incident.end_us = now_us_;
   incident.end = last_ran ? Incident::End::kKnown : Incident::End::kNone;
@@ -326,6 +328,7 @@ void Finder::TakeService(EventAnswer event) {
   const std::string port = address.substr(std::min(address.rfind(':'), address.size()));
   const std::string program = event.service->name + port + " on ";
   const bool is_member_in_trouble = troubles_.contains(event.member->id);
+  subjects_.try_emplace(program + event.member->name, event.member->name, event.service->name);
   event.member->id.insert(0, program);
   event.member->name.insert(0, program);
   const std::string reason = event.reason.value_or("");
@@ -337,12 +340,12 @@ void Finder::TakeService(EventAnswer event) {
     Trouble& trouble = TroubleOf(*event.member);
     trouble.is_draining = true;
     trouble.reason = reason;
-  } else if ((reason == api::kMemberFailed && is_member_in_trouble) || reason == api::kMemberAway ||
-             reason == api::kMemberLeft) {
-    troubles_.erase(event.member->id);  // the member has an incident
-  } else if (event.from == "draining" || reason == api::kServiceRemoved ||
-             reason == "exit code 0") {
-    troubles_.erase(event.member->id);
+  } else if ((reason == kMemberFailed && is_member_in_trouble) || reason == kMemberAway ||
+             reason == kMemberLeft) {
+    // The member has an incident. An earlier failure of the instance lasts until it is up again.
+    if (reason == kMemberLeft || !TroubleOf(*event.member).failure) EndTrouble(event);
+  } else if (event.from == "draining" || reason == kServiceRemoved || reason == "exit code 0") {
+    EndTrouble(event);
     Add(event, "stopped", reason);
   } else {
     Fail(event, "went down");
@@ -369,7 +372,7 @@ void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
   } else if (type == "self.paused") {
     Toggle(event, true, "was paused", event.reason.value_or(""));
     Incident& incident = found_[open_[type]];
-    incident.begin_us = api::ParseTime(event.last_ran.value_or("")).value_or(now_us_);
+    incident.begin_us = ParseTime(event.last_ran.value_or("")).value_or(now_us_);
     Toggle(event, false, "", "");
   } else if (type == "self.clock" || type == "history.lost" || type == "store.replaced" ||
              type.starts_with("cluster.")) {
@@ -378,12 +381,15 @@ void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
 }
 
 void Finder::Take(const EventAnswer& event) {
-  now_us_ = api::ParseTime(event.time).value_or(now_us_);
+  now_us_ = ParseTime(event.time).value_or(now_us_);
   if (event.type.starts_with("member.") || event.type == "conflict") {
     if (event.member) TakeMember(event, event.type);
   } else if (event.type.starts_with("service.")) {
     if (event.member && event.service) TakeService(event);
   } else {
+    if (event.member) {
+      subjects_.try_emplace(event.member->name + " (this agent)", event.member->name, "");
+    }
     TakeSelf(event, event.type);
   }
 }
@@ -397,10 +403,15 @@ std::vector<Incident> Finder::Finish() {
         found_[trouble.is_draining
                    ? Find("draining" + trouble.reason, now_us_, "is draining", trouble.reason)
                    : Find("suspect", now_us_, "is not responding", "")];
-    AddOnce(trouble.name, &incident.members);
+    incident.members.push_back(trouble.name);
     incident.end = Incident::End::kOpen;
   }
   for (Incident& incident : found_) {
+    for (const std::string& name : incident.members) {
+      const auto& [host, service] = subjects_.try_emplace(name, name, "").first->second;
+      incident.hosts.insert(host);
+      if (!service.empty()) incident.services.insert(service);
+    }
     if (incident.missing.size() == incident.members.size()) incident.missing.clear();
     if (incident.what != "failed" || incident.members.size() == 1) continue;
     incident.what = "failed together";
@@ -423,4 +434,14 @@ std::vector<Incident> FindIncidents(const std::vector<EventAnswer>& events, size
   return finder.Finish();
 }
 
-}  // namespace muster::cli
+InSteps<std::vector<Incident>> FindIncidentsInSteps(std::span<const EventAnswer> events,
+                                                    size_t cluster_size, const ZoneLosses& zones) {
+  return [events, finder = Finder(cluster_size, zones),
+          next = size_t{0}]() mutable -> std::optional<std::vector<Incident>> {
+    if (next == events.size()) return finder.Finish();
+    finder.Take(events[next++]);
+    return std::nullopt;
+  };
+}
+
+}  // namespace muster::api
