@@ -54,7 +54,10 @@ class AgentsTest(unittest.TestCase):
         self.expect(r"All 7 members are up\.", "All 6 peers .* agree")
         with self.assertRaisesRegex(RuntimeError, "TrustedHTML"):  # the agent sends the policy
             self.browser.run("document.body.innerHTML = 'x'")
-        self.assertIn(f"n2 alive {address(2)}:7946 zone=a", self.browser.run(MEMBERS))
+        self.browser.run("location.hash = '/members'")
+        self.assertTrue(self.browser.wait(f"/n2 alive {address(2)}:7946 /.test({MEMBERS})"))
+        self.browser.run("location.hash = '/history'")
+        self.check_a_service_outage()
         self.hosts[7].kill()
         self.expect(r"n7 failed at .* Connections to its agent are refused\. "
                     r"6 other members are up\.")
@@ -67,6 +70,7 @@ class AgentsTest(unittest.TestCase):
         self.split(f"{address(1)}-{address(3)}", f"{address(4)}-{address(5)}")
         self.expect(r"All 2 members in zone b failed at .* Their agents are unreachable\. "
                     r"3 other members are up\.")
+        self.expect_incident("zone b: all 2 members failed")
         self.open(4)
         self.expect(r"All 3 members in zone a failed at .* n4 itself may be cut off .* "
                     r"2 other members are up\.", "^This view may be wrong")
@@ -75,11 +79,35 @@ class AgentsTest(unittest.TestCase):
         self.hosts[2].succeeds("restart")
         self.assertTrue(self.browser.wait(rf"/n2\s+restarted/.test({INCIDENTS})"))
         self.hosts[4].succeeds("restart")
-        self.assertTrue(self.browser.wait(rf"/this agent\s+restarted on req/.test({INCIDENTS})"))
+        self.assertTrue(self.browser.wait(f"/n4 .this agent. restarted/.test({INCIDENTS})"))
+
+    def expect_incident(self, text):
+        """The web UI and `muster history` use the same words."""
+        self.assertTrue(self.browser.wait(f"{INCIDENTS}.includes('{text}')"), text)
+        self.assertIn(text, self.hosts[1].run("history")[1])
+
+    def check_a_service_outage(self):
+        host, path = self.hosts[1], "/v1/services/prices:9000"
+        host.ask("PUT", path, {"status": "up"})
+        host.ask("PUT", path, {"status": "down", "reason": "ledger offline"})
+        self.expect("All instances of prices are down.*")
+        self.expect_incident("prices:9000 on n1 went down: ledger offline")
+
+        def outages(query):
+            found = host.ask("GET", f"/v1/incidents?{query}")["incidents"]
+            return [each for each in found if each["services"] == ["prices"]]
+
+        ongoing = outages("since=0s")
+        self.assertEqual([(each["members"], each["ongoing"]) for each in ongoing], [(["n1"], True)])
+        host.ask("PUT", path, {"status": "up"})
+        agents.wait_for(lambda: outages("since=0s"))
+        self.assertEqual([each["ongoing"] for each in outages("since=1h")], [False])
+        self.assertEqual(outages("until=1h"), [])
+        host.ask("DELETE", path)
 
     def open(self, number):
         agents.wait_for(lambda: self.hosts[number].why_not("live"))
-        self.browser.open(f"http://{address(number)}:8500/")
+        self.browser.open(f"http://{address(number)}:8500/#/history")
         self.assertTrue(self.browser.wait("document.querySelector('#headline') !== null"),
                         f"no page from n{number}")
 

@@ -96,6 +96,13 @@ class Browser:
         self.events.clear()
         self.call("Page.navigate", url=url)
 
+    def press(self, key):
+        """Types a character, or presses Tab or Enter."""
+        code, text = {"Tab": (9, ""), "Enter": (13, "\r")}.get(key, (0, key))
+        self.call("Input.dispatchKeyEvent", type="keyDown", key=key, text=text,
+                  windowsVirtualKeyCode=code)
+        self.call("Input.dispatchKeyEvent", type="keyUp", key=key, windowsVirtualKeyCode=code)
+
     def show(self, width=1200, height=760, scheme="light", scale=1):
         """Sets the size of the window, and the colours that the user prefers."""
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height,

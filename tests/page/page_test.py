@@ -5,6 +5,7 @@ import os
 import re
 import time
 import unittest
+import urllib.parse
 
 import stories
 from browser import Browser
@@ -12,13 +13,22 @@ from server import PAGE
 from server import Server
 from tests.harness import timing
 
+
+def rows(table, cell=""):
+    """A script for the texts of a table's rows, or of one column, joined by semicolons."""
+    selector = f"#{table}:not([hidden]) tbody tr" + (cell and f" [data-label={cell}]")
+    return (f"[...document.querySelectorAll('{selector}')]"
+            ".map((each) => each.innerText.replace(/\\s+/g, ' ').trim()).join('; ')")
+
+
 HEADLINE = "document.querySelector('#headline')?.textContent.trim()"
 TRUST = "document.querySelector('#trust')?.textContent.trim()"
-INCIDENTS = "document.querySelector('#incidents').innerText"
-RANGE = "document.querySelector('#range').innerText"
-MEMBERS = ("[...document.querySelectorAll('#members tr')]"
-           ".map((each) => each.innerText.replace(/\\s+/g, ' ').trim())")
-SIZE_MAX = 56_000  # of all files of the page
+INCIDENTS = rows("incidents")
+PICTURE = "document.querySelector('#picture').innerText"
+MEMBERS = rows("members")
+HOSTS = rows("instances", "Host")
+TONE = "document.body.dataset.tone"
+SIZE_MAX = 90_000  # of all files of the page
 
 AT = r"at \d\d:\d\d UTC\."
 SENTENCES = {
@@ -58,6 +68,7 @@ class PageTest(unittest.TestCase):
     def open(self, story, query=""):
         self.server.story = story
         self.browser.show()
+        self.browser.run("history.replaceState(null, '', location.host ? '?previous' : '#')")
         self.browser.run("window.isPrevious = true")  # it can outlast the call below
         self.browser.open(self.server.url + query)
         self.assertTrue(self.browser.wait("!window.isPrevious"), "it does not load")
@@ -76,9 +87,14 @@ class PageTest(unittest.TestCase):
         self.assertTrue(text, f"{pattern!r} is not {self.browser.run(script)!r}")
 
     def search(self, text):
-        self.browser.run(f"document.querySelector('#filter').value = '{text}'; "
-                         "document.querySelector('#filter').oninput()")
-        return self.shown(MEMBERS)
+        self.browser.run(f"document.querySelector('#search').value = '{text}'; "
+                         "document.querySelector('#search').oninput()")
+
+    def click(self, text):
+        """Clicks the first visible link or button with this text."""
+        find = ("[...document.querySelectorAll('a, button')]"
+                f".find((each) => each.offsetParent && each.textContent === '{text}')")
+        self.assertTrue(self.browser.wait(f"{find} && !{find}.click()"), text)
 
     def test_sentences(self):
         for name, (headline, trust) in SENTENCES.items():
@@ -88,42 +104,98 @@ class PageTest(unittest.TestCase):
                 self.expect(TRUST, f".*{trust}.*")
                 self.assertEqual(self.browser.complaints(), [])
 
-    def test_an_incident_is_one_row_and_a_member_one_line(self):
-        self.open(stories.majority())
-        rows = self.shown("[...document.querySelectorAll('#incidents li')]"
-                          ".map((each) => each.innerText.replace(/\\s+/g, ' '))")
-        self.assertEqual(len(rows), 4, rows)
-        self.assertRegex(rows[0], " UTC all 9 members in zone b failed: .* still failed$")
-        self.assertRegex(rows[1], " UTC cache-a2 left$")
-        self.assertRegex(rows[2], " UTC web-c3 was briefly unresponsive: .* 3 s$")
-        self.assertRegex(rows[3], " UTC db-a2 failed: connection refused.* back after 58 s$")
-        names = self.browser.run("document.querySelectorAll('#names button').length")
-        self.assertEqual(names, 27)
+    def test_what_is_broken_why_and_since_when_takes_no_click(self):
+        self.open(stories.shop())
+        self.expect(rows("problems"), "mail service on db-a1 down the application failed with "
+                                      r"exit code 1 .{8} UTC 1\d min ago")
+        self.expect("document.querySelector('#about').textContent", "prod v0.5.0")
 
-    def test_a_small_zone_is_one_row_also_in_the_past(self):
-        self.open(stories.lost_zone())
-        self.expect("document.querySelector('#incidents li').innerText",
-                    r".{12}\sall 2 members in zone <b>ams\sfailed: agent unreachable.*still failed")
+    def test_the_hosts_of_a_service_with_a_tag_take_three_clicks_and_back_undoes_them(self):
+        self.open(stories.shop())
+        self.click("Services")
+        self.expect(rows("services", "Name"), "mail; db; prices; shop")
+        self.click("shop")
+        self.expect(rows("instances"),
+                    "web-b1 draining 10.0.0.3:8080 .* ago maintenance: new disk 100 b v=20; .*")
+        self.assertTrue(self.shown("document.querySelector('path.failed').getAttribute('d')"))
+        self.click("v=2")
+        self.expect(HOSTS, "web-a2; web-b2")
+        self.browser.run("history.back()")
+        self.expect(HOSTS, "web-b1; web-a1; web-a2; web-b2")
+        self.browser.run("history.back()")
+        self.expect(rows("services", "Name"), "mail; db; prices; shop")
+        self.assertEqual(self.browser.complaints(), [])
+
+    def test_an_hour_ago_takes_one_click_and_its_services_another(self):
+        self.open(stories.shop())
+        self.click("History")
+        self.expect(rows("incidents"), ".* 5 min prices:8080 on db-a2 went down: ledger offline .*")
+        self.browser.run("document.querySelector('#incidents tbody tr:last-child a').click()")
+        self.expect(HEADLINE, "All instances of prices are down.*")
+
+    def test_the_search_finds_members_services_and_tags(self):
+        self.open(stories.shop())
+        for text, hosts in (("shop v=2", "web-a2; web-b2"), ("v=2 track!=canary", "web-a2"),
+                            ("SHOP !track zone=b", "web-b1"), ("v=2*0", "web-b1"),
+                            ("canary", "web-b2")):
+            self.search(text)
+            self.expect(HOSTS, hosts)
+        self.expect(rows("services", "Name"), "shop")
+        self.search("(")
+        self.expect(PICTURE, ".*No services match.*")
+        self.search("role=db zone!=a")
+        self.expect(rows("members", "Name"), "db-b1; db-b2")
+        self.browser.run("history.back()")
+        self.expect("document.body.dataset.view", "overview")
+
+    def test_searching_and_sorting_work_by_keyboard(self):
+        self.open(stories.shop(), "#/services/shop?instances=-host")
+        self.expect(HOSTS, "web-b2; web-b1; web-a2; web-a1")
+        self.browser.run("document.querySelector('#instances th a').focus()")
+        for hosts in "web-a1.*", "web-b2.*":  # the heading keeps the focus
+            self.browser.press("Enter")
+            self.expect(HOSTS, hosts)
+        for key in [*"/mail", *["Tab"] * 5, "Enter"]:
+            self.browser.press(key)
+        self.expect("location.hash", "#/services/mail")
+
+    def test_earlier_and_wrong_urls(self):
+        self.open(stories.shop(), "?span=6h&by=role")
+        self.expect(PICTURE, ".*ledger offline.*role db.*role web.*")
+        for target, text in (("services/%zz", "No service named '%zz'"), ("members/x", "No member"),
+                             ("constructor", "There is no view"),
+                             ("members?members=x&members-page=9", "db-a1")):
+            self.browser.run(f"location.hash = '/{target}'")
+            self.expect(PICTURE, f".*{text}.*")
+
+    def test_only_a_failed_service_without_an_instance_up_colors_the_headline(self):
+        story = stories.well()
+        story.serve("job", "db-a1", "down", "the application stopped with signal 15 (SIGTERM)")
+        story.serve("db", "db-a1", "down", "the health check failed with exit code 1")
+        story.serve("db", "db-a2")
+        self.open(story)
+        self.expect(f"{TONE} + {HEADLINE}", "goodAll 27 members are up. 1 instance of db is down.")
+        story.services[2].update(status="draining")
+        self.expect(f"{TONE} + {HEADLINE}", "badNo instance of db is up.*")
+
+    def test_the_incident_of_a_removed_instance_is_not_ongoing(self):
+        story = stories.well()
+        story.incident(60, None, "db:80 on db-a1 went down", ["db-a1"], ["db"])
+        self.open(story)
+        self.expect(rows("incidents", "Lasted"), "no longer listed")
+
+    def test_a_small_zone_is_named_also_in_the_past(self):
         then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=20)
         self.open(stories.lost_zone(), f"?at={then:%Y-%m-%dT%H:%M:%SZ}")
         self.expect(HEADLINE, ".*2 of them failed at .*, all in zone <b>ams.*")
 
-    def test_what_happened_to_the_agent_itself(self):
-        self.open(stories.restarted())
-        rows = self.shown("document.querySelector('#incidents').innerText")
-        self.assertRegex(rows, "this agent\\s+was isolated from all other members\\s+for 30 s")
-        self.assertRegex(rows, "db-b2\\s+restarted\\s+[0-9]")
-        self.assertRegex(rows, r"this agent\s+restarted: no shutdown was recorded\s+"
-                               "down for up to 2 min")
+    def test_there_is_no_data_while_the_agent_did_not_run(self):
         then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=260)
         self.open(stories.restarted(), f"?at={then:%Y-%m-%dT%H:%M:%SZ}")
         self.expect(HEADLINE, r"web-a1 has no data for this point in time\.")
 
     def test_a_restart_is_a_restart_and_repeats_no_failure(self):
         self.open(stories.upgraded())
-        self.expect(INCIDENTS, r".{12}\sdb-b2\sfailed: connection refused\. Reported by web-a1\s"
-                               r"still failed\s.{12}\sthis agent\srestarted on request\s"
-                               r"down for 3 s")
         self.expect(HEADLINE, f"db-b2 failed {AT} .*")
         then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=200)
         self.open(stories.upgraded(), f"?at={then:%Y-%m-%dT%H:%M:%SZ}")
@@ -134,82 +206,49 @@ class PageTest(unittest.TestCase):
         story.events.clear()
         self.open(story)
         self.expect(HEADLINE, r"db-b2 failed at or before \d\d:\d\d UTC\. .*")
-        self.expect(INCIDENTS, r"by .{12}\sdb-b2\sfailed: connection refused\sstill failed")
+        self.expect(rows("problems"), "db-b2 member failed connection refused by .*")
+        self.click("db-b2")
         story.change(0, "db-b2", "alive")
-        self.expect(INCIDENTS, r"by .{12}\sdb-b2\sfailed: connection refused\sback again")
-        self.browser.run("document.querySelector('#incidents button').click()")
-        self.expect("document.querySelector('#details').innerText",
-                    r".*UTC alive\s.{12} first seen as failed: connection refused")
+        self.expect(PICTURE, r".*UTC alive\s.{12} first seen as failed: connection refused.*")
 
     def test_an_unconfirmed_failure_is_marked(self):
         story = stories.kill()
         story.events[-1]["unconfirmed"] = True
         self.open(story)
-        self.expect(INCIDENTS, r".*failed: connection refused \(unconfirmed\)\. .*")
-
-    def test_each_section_has_a_heading(self):
-        self.open(stories.well())
-        self.assertEqual(self.shown("[...document.querySelectorAll('main h2')]"
-                                    ".map((each) => each.innerText)"),
-                         ["Incidents", "Services", "Timeline", "Members"])
+        self.expect(rows("problems", "Reason"), r"connection refused \(unconfirmed\)")
 
     def test_the_member_table_has_addresses_and_tags_and_failures_first(self):
-        self.open(stories.kill())
-        rows = self.shown(MEMBERS)
-        self.assertEqual(rows[:2], ["db-b2 failed 10.0.0.14:7946 zone=b role=db",
-                                    "cache-a1 alive 10.0.0.7:7946 zone=a role=cache"])
-        self.expect(RANGE, r"Showing 1 to 25 of 27 members\.")
-        self.browser.run("document.querySelector('#next').click()")
-        self.expect(RANGE, r"Showing 26 to 27 of 27 members\.")
-        self.assertEqual(len({*rows, *self.shown(MEMBERS)}), 27)
-        self.assertTrue(self.browser.run("document.querySelector('#next').disabled"))
-        for text, count in ("ROLE=db zone=b", 3), ("failed", 1), ("nobody", 0), ("0.0.27:", 1):
-            self.assertEqual(len(self.search(text)), count, text)
-        self.browser.run("document.querySelector('#members button').click()")
-        self.expect("document.querySelector('#details').innerText", "cache-c3.*")
+        self.open(stories.kill(), "#/members")
+        self.expect(MEMBERS, "db-b2 failed 10.0.0.14:7946 [^;]* 0.5.0 zone=b role=db; cache-a1 .*")
+        self.expect(PICTURE, r".*Showing 1 to 25 of 27\..*")
+        self.click("Next")
+        self.expect(rows("members", "Name"), "web-c2; web-c3")
 
     def test_the_member_table_is_live(self):
         story = stories.Story(["n1", "n2"], lambda name, _: {"constructor": name})
-        self.open(story)
+        self.open(story, "#/members")
         story.members["n2"].update(tags={"role": "db"}, address="10.0.0.9:7946")
         story.change(0, "n2", "alive", kind="updated")
-        self.expect(f"{MEMBERS}.join()",
-                    "n1 alive 10.0.0.1:7946 constructor=n1,n2 alive 10.0.0.9:7946 role=db")
+        self.expect(MEMBERS,
+                    "n1 alive 10.0.0.1:7946 .* constructor=n1; n2 alive 10.0.0.9:7946 .* role=db")
         self.assertEqual(self.browser.complaints(), [])
-
-    def test_a_service_is_one_row(self):
-        self.open(stories.programs())
-        rows = ("[...document.querySelectorAll('#services li')]"
-                ".map((each) => each.innerText.replace(/\\s+/g, ' ').trim()).join('; ')")
-        self.expect(rows, "db 6 up, 1 draining, 2 down db-a2: exit code 1; "
-                          "web 9 up, 0 draining, 0 down")
-        self.open(stories.well())
-        self.expect(rows, r"No services are registered\.")
-
-    def test_a_service_in_maintenance_shows_the_reason(self):
-        story = stories.well()
-        story.serve("web", "web-a1")
-        story.serve("web", "web-a2", "draining", "maintenance: <b>new disk")
-        self.open(story)
-        self.expect("document.querySelector('#services').innerText",
-                    r"web\s1 up, 1 draining, 0 down\sweb-a2: maintenance: <b>new disk")
-        self.expect(HEADLINE, r"All 27 members are up\.")
 
     def test_evidence_is_one_click_away(self):
         self.open(stories.kill())
         self.browser.run("document.querySelector('#names .failed').click()")
-        self.expect("document.querySelector('#details').innerText",
-                    ".*db-b2 failed because its agent has ended.*tcp, 4 probes: refused.*")
+        self.expect(PICTURE, ".*db-b2 failed because its agent has ended.*tcp, 4 probes: refused.*")
 
     def test_names_are_never_markup(self):
         self.open(stories.hostile())
         attack = stories.ATTACK
         self.expect(HEADLINE, f".* of {re.escape(attack)} are down.*{re.escape(attack)} failed .*")
-        self.expect("document.querySelector('#services').innerText", f".*{re.escape(attack)}.*")
-        self.assertIn(f"{attack}={attack}", self.shown(MEMBERS)[0])
-        for click in ("#names .failed", "#retained", "#incidents button", "#members button"):
-            self.browser.run(f"document.querySelector('{click}').click()")
-            self.expect("document.querySelector('#details').innerText", f".*{re.escape(attack)}.*")
+        self.browser.show(390, 740)
+        name = urllib.parse.quote(attack)
+        for view in ("services", f"services/{name}", "members", f"members/{name}", "history",
+                     "search?q=<img", "retained", "overview"):
+            self.browser.run(f"location.hash = '/{view}'")
+            self.expect(PICTURE, f".*{re.escape(attack)}.*")
+            self.assertEqual(self.shown("document.documentElement.scrollWidth"), 390, view)
         self.assertEqual(self.browser.run("typeof attacked"), "undefined")
         markup = self.browser.run("document.querySelectorAll('img, body script').length")
         self.assertEqual(markup, 0)
@@ -235,21 +274,15 @@ class PageTest(unittest.TestCase):
             self.assertLess(busy() - before, 0.3, "seconds of processor time in two seconds")
 
         timing.run(self.id(), is_mostly_idle, limit=0.3)
-        self.browser.run("document.querySelector('#find').value = 'node-1234'; "
-                         "document.querySelector('#find').oninput()")
-        self.expect("document.querySelector('#names button').innerText", "node-1234")
 
-    def test_10000_members_and_it_says_what_it_leaves_out(self):
-        self.open(stories.large(10000))
+    def test_10000_members_and_30000_instances(self):
+        self.open(stories.inventory())
         self.expect(HEADLINE, "All 2,000 members in zone eu-c failed .* 8,000 other members .*")
-        self.assertIn("Services are not listed", self.shown("document.body.innerText"))
-        self.expect(RANGE, r"Showing 1 to 25 of 10,000 members\.")
-        self.assertEqual(self.search("node-9876"),
-                         ["node-9876 alive 10.0.39.127:7946 zone=eu-b rack=36"])
-        self.assertLess(self.shown("document.documentElement.scrollHeight"), 5000)
-        self.browser.run("document.querySelector('#find').value = 'node-9876'; "
-                         "document.querySelector('#find').oninput()")
-        self.expect("document.querySelector('#names button').innerText", "node-9876")
+        self.search("node")
+        self.expect(PICTURE, ".* of 10,000.* of 30,000.*")
+        self.assertLess(self.shown("document.querySelectorAll('*').length"), 2000)
+        self.search("node-9876")
+        self.expect(rows("instances", "Service"), "exporter; shop-6; job-244")
 
     def test_a_lost_agent_hides_the_picture(self):
         story = stories.kill()
@@ -316,20 +349,7 @@ class PageTest(unittest.TestCase):
         self.open(story)
         self.expect(HEADLINE, "All instances of mail are down. All 27 members are up.")
         self.browser.run("document.querySelector('#names [title=db-a1]').click()")
-        self.expect("document.querySelector('#details').innerText",
-                    ".*:7946.*muster 0.5.0  round trip 0.4 ms.*mail at .*:8080: down, exit code.*")
-
-    def test_a_flapping_member_and_an_absence_are_one_row_each(self):
-        story = stories.Story(["n1", "n2", "n3"], lambda *_: {})
-        for ago in (300, 200, 100):
-            story.fail(ago, "n2", "process gone")
-            story.change(ago - 20, "n2", "alive")
-        story.change(50, "n3", "away")
-        story.change(10, "n3", "alive")
-        self.open(story)
-        self.expect("document.querySelector('#incidents').innerText",
-                    r".{12}\sn3\sbegan planned downtime\sback after 40 s\s"
-                    r".{12}\sn2\sfailed 3 times: [^:]*back after 20 s")
+        self.expect(PICTURE, ".*:7946.*0.5.0.*0.4 ms.*mail.*down.*:8080.*exit code.*")
 
     def test_four_failed_members_are_named_by_what_differs(self):
         names = [f"shop-production-frontend-worker-{i}.eu-central.internal.test" for i in range(9)]
@@ -351,8 +371,8 @@ class PageTest(unittest.TestCase):
         self.open(stories.kill(), f"?at={before:%Y-%m-%dT%H:%M:%SZ}")
         self.expect(HEADLINE, r"All 27 members are up\.")
         self.expect(TRUST, rf"Showing the cluster as of {before:%Y-%m-%d %H:%M:%S} UTC\. .*")
-        self.assertNotIn("failed", self.shown(f"{MEMBERS}.join()"))
-        self.expect(RANGE, r".* Addresses and tags are the latest known values\.")
+        self.click("Members")
+        self.expect(rows("members", "Status"), "(alive; )+alive")
         self.open(stories.kill(), "?at=2001-01-01T00:00:00Z")
         self.expect(HEADLINE, r"web-a1 has no data for this point in time\.")
         self.open(stories.kill(), "?at=yesterday")

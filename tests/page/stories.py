@@ -26,6 +26,7 @@ class Story:
         self.status = {}
         self.retained = []
         self.services = []
+        self.incidents = []
         self.refusal = None
         for number, name in enumerate(names):
             self.members[name] = {
@@ -61,11 +62,32 @@ class Story:
         self.status.setdefault("lost_zones", []).append(
             {"zone": zone, "members": len(names), "since": iso(self.start - ago), "finding": ""})
 
-    def serve(self, service, name, status="up", reason=""):
+    def serve(self, service, name, status="up", reason="", **fields):
         member = {key: self.members[name][key] for key in ("name", "id", "address")}
         self.services.append({
             "service": service, "member": member, "status": status, "reason": reason, "tags": {},
-            "address": member["address"].replace("7946", "8080"), "since": iso(self.start)})
+            "address": member["address"].replace("7946", "8080"), "since": iso(self.start - 3600),
+            **fields})
+
+    def incident(self, ago, lasted, summary, members, services=()):
+        """The agent derives these; agents_test.py checks real ones."""
+        self.incidents.append({
+            "began": iso(self.start - ago), "ended": lasted and iso(self.start - ago + lasted),
+            "ongoing": not lasted, "failure": True, "summary": summary, "members": members,
+            "services": list(services), "by": [] if services else ["web-a1"]})
+
+    def outage(self, ago, lasted, service, name, reason):
+        """An instance is down for so many seconds, or until now if `lasted` is None."""
+        instance = next(each for each in self.services
+                        if (each["service"], each["member"]["name"]) == (service, name))
+        recovery = [(ago - lasted, "up", "")] if lasted else []
+        for when, to, why in [(ago, "down", reason), *recovery]:
+            self.own(when, f"service.{to}", member=instance["member"], to=to, reason=why,
+                     service={"name": service, "address": instance["address"], "tags": {}},
+                     **{"from": instance["status"]})
+            instance.update(status=to, reason=why, since=iso(self.start - when))
+        self.incident(ago, lasted, f"{service}:8080 on {name} went down: {reason}", [name],
+                      [service])
 
     def answer(self, path):
         """The answer to a GET, or None."""
@@ -78,6 +100,8 @@ class Story:
         if path == "/v1/history":
             events = sorted(self.events, key=lambda event: event["time"])
             return [{"id": f"1-{number}", **event} for number, event in enumerate(events)]
+        if path == "/v1/incidents":
+            return {"incidents": self.incidents}
         if path == "/v1/retained":
             return {"events": self.retained}
         if path.endswith("/why"):
@@ -93,7 +117,7 @@ class Story:
         return {"name": own["name"], "id": own["id"], "cluster": "prod", "members": counts,
                 "view": {"version": str(len(self.events) + 1)},
                 "agreement": {"peers": peers, "agreeing": peers, "differing": []},
-                "findings": [],
+                "findings": [], "version": "0.5.0",
                 "isolated": False, "warning": None, **self.status}
 
     def answer_why(self, host):
@@ -135,20 +159,19 @@ def kill():
     return story
 
 
-def programs():
-    """A program ended while its host is well, and others are down with their host."""
-    story = kill()
-    for name in story.members:
-        if name.startswith("web"):
-            story.serve("web", name)
-        if name.startswith("db"):
-            story.serve("db", name, *["down", "the member failed"] * (name == "db-b2"))
-    story.services[4].update(status="down", reason="exit code 1")
-    story.services[5].update(status="draining")
-    for service in story.services[4:6]:
-        story.own(40, f"service.{service['status']}", member=service["member"],
-                  service={"name": service["service"], "address": service["address"], "tags": {}},
-                  **{"from": "up", "to": service["status"]}, reason=service["reason"])
+def shop():
+    """`mail` is down now, and `prices` was down an hour ago."""
+    story = Story([f"{role}-{zone}{number}" for role in ("web", "db") for zone in "ab"
+                   for number in (1, 2)], zones, started=30_000)
+    for name, tags in (("web-a1", {"v": "1"}), ("web-a2", {"v": "2"}), ("web-b1", {"v": "20"}),
+                       ("web-b2", {"v": "2", "track": "canary"})):
+        story.serve("shop", name, tags=tags, zone=name[4], weight=5 if "track" in tags else 100)
+    story.services[2].update(status="draining", reason="maintenance: new disk")
+    for service, name in ("mail", "db-a1"), ("prices", "db-a2"), ("db", "db-a1"), ("db", "db-b1"):
+        story.serve(service, name, zone=name[3])
+    story.outage(3700, 300, "prices", "db-a2", "ledger offline")
+    story.outage(1500, 240, "shop", "web-a2", "HTTP status 503")
+    story.outage(700, None, "mail", "db-a1", "the application failed with exit code 1")
     return story
 
 
@@ -261,6 +284,8 @@ def hostile():
     story.fail(60, ATTACK, ATTACK, (ATTACK,))
     story.status["cluster"] = ATTACK
     story.serve(ATTACK, "web-1", "down", ATTACK)
+    story.services[0].update(tags={ATTACK: ATTACK}, zone=ATTACK)
+    story.incident(60, None, ATTACK, ["web-1", ATTACK], [ATTACK])
     story.retained = [{"time": iso(story.start), "type": "user", "name": "x", "key": ATTACK,
                        "from": {"name": ATTACK, "id": "1"}, "payload": ATTACK}]
     return story
@@ -277,4 +302,15 @@ def large(size=2000):
     for number in range(2, size, 5):
         story.fail(120 - (number * 7919 % 100) / 40, f"node-{number}", "host unreachable",
                    (f"node-{number - 1}",), 4 + (number * 31 % 50) / 25)
+    return story
+
+
+def inventory():
+    """10,000 members and 30,000 instances."""
+    story = large(10000)
+    for number, (name, member) in enumerate(story.members.items()):
+        state = ("down", "the member failed") if member["status"] == "failed" else ()
+        for service in "exporter", f"shop-{number % 7}", f"job-{number % 301}":
+            story.serve(service, name, *state, tags={"v": str(number % 3)},
+                        zone=member["tags"]["zone"])
     return story

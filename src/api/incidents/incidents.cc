@@ -344,7 +344,8 @@ void Finder::TakeService(EventAnswer event) {
              reason == kMemberLeft) {
     // The member has an incident. An earlier failure of the instance lasts until it is up again.
     if (reason == kMemberLeft || !TroubleOf(*event.member).failure) EndTrouble(event);
-  } else if (event.from == "draining" || reason == kServiceRemoved || reason == "exit code 0") {
+  } else if (event.from == "draining" || reason == kServiceRemoved || reason == "exit code 0" ||
+             reason.starts_with("the application stopped ")) {
     EndTrouble(event);
     Add(event, "stopped", reason);
   } else {

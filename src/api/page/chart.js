@@ -1,25 +1,35 @@
 // A life line for each member, by a tag. In a large cluster, members without trouble share one.
 
-import { $, fill, h } from './panel.js';
+import { $, fill, h } from './dom.js';
+import { href, parameter } from './route.js';
 import { clip, clock, collator, many, shorten } from './story.js';
 
 const FEW = 80; // so many members all get a line with a name
-const NAMED = 14; // the height of a line with a name
+const NAMED = 18; // the height of a line with a name
 const PREFERRED = ['zone', 'az', 'region', 'dc', 'rack', 'role'];
-const STEPS = [0.5, 1, 2, 5, 10, 15, 30, 60, 120, 240, 720, 1440].map((each) => each * 60_000);
+const STEPS = [0.5, 1, 2, 5, 10, 15, 30, 60, 120, 240, 720, 1440, 4320]
+  .map((each) => each * 60_000);
 const BOX = 1000; // width of the picture in its own units
+const LEGENDS = {
+  member: { alive: 'alive', suspect: 'suspect (unresponsive)', failed: 'failed',
+    away: 'away (planned)', left: 'left', restart: 'restarted', unknown: 'no data' },
+  instance: { alive: 'up', away: 'draining', failed: 'down', left: 'stopped', unknown: 'no data' },
+};
+
+const open = new Set(); // groups that show all their members
 
 // Fills the choice of tags, and returns the chosen one. Good tags make a few groups.
-function chooseTag({ story, wanted }) {
+function chooseTag({ subjects }) {
   const by = $('by');
-  if (by.story === story.sorted) return by.value; // no news
-  by.story = story.sorted;
+  const wanted = parameter('by');
+  if (by.subjects === subjects && by.wanted === wanted) return by.value; // no news
+  Object.assign(by, { subjects, wanted });
   const values = Object.create(null); // a tag can be named "constructor"
-  for (const { tags } of story.sorted) {
+  for (const { tags } of subjects) {
     for (const key of Object.keys(tags)) (values[key] ??= new Set()).add(tags[key]);
   }
   const keys = Object.keys(values).filter((key) => values[key].size > 1 && values[key].size <= 64);
-  const chosen = [by.value, wanted, ...PREFERRED, ...keys].find((key) => keys.includes(key));
+  const chosen = [wanted, ...PREFERRED, ...keys].find((key) => keys.includes(key));
   by.parentNode.hidden = !chosen;
   fill(by, keys, () => keys.map((value) => h('option', { value }, clip(value, 20))));
   by.value = chosen;
@@ -38,11 +48,10 @@ const hasTrouble = (member, from, to) => parts(member, from, to).some(([state]) 
 
 // From top to bottom: headings, members, and members that share a line.
 function layOut(view, key) {
-  const { story, from, to, mark, find, open } = view;
+  const { story, from, to, mark, subjects, noun } = view;
   const groups = new Map();
-  const members = story.sorted.filter((each) =>
-    parts(each, from, to).some(([state]) => state !== 'left') &&
-    [each.name, ...Object.values(each.tags)].some((text) => text.toLowerCase().includes(find)));
+  const members = subjects.filter((each) =>
+    parts(each, from, to).some(([state]) => state !== 'left'));
   for (const member of members) {
     const value = Object.hasOwn(member.tags, key) ? member.tags[key] : '';
     if (!groups.has(value)) groups.set(value, []);
@@ -56,8 +65,9 @@ function layOut(view, key) {
   };
   for (const [value, all] of [...groups].sort(([a], [b]) => collator.compare(a, b))) {
     const failed = all.filter((each) => story.stateAt(each, mark ?? to) === 'failed').length;
-    const text = failed ? `${failed} of ${all.length} failed` : many(all.length, 'member');
-    if (key) add({ height: 26, heading: `${clip(key, 20)} ${clip(value || '-')}`, text });
+    const text = failed ? `${failed} of ${all.length} ${LEGENDS[noun].failed}`
+      : many(all.length, noun);
+    if (key) add({ height: 30, heading: `${clip(key, 20)} ${clip(value || '-')}`, text });
     const isSmall = members.length <= FEW;
     const some = isSmall || open.has(value) ? all
       : all.filter((each) => hasTrouble(each, from, to));
@@ -67,19 +77,22 @@ function layOut(view, key) {
         state: story.stateAt(member, mark ?? to) });
     }
     const rest = all.length - some.length;
-    if (rest) add({ height: 18, text: many(rest, 'stable member'), value, state: 'steady' });
+    if (rest) add({ height: 18, text: many(rest, `stable ${noun}`), value, state: 'steady' });
   }
   return [rows, height];
 }
 
-function drawNames(rows, { open, show, draw }) {
+const show = ({ id }) => { location.hash = href('members', id); };
+
+function drawNames(rows, { draw }) {
   const named = rows.filter((row) => row.text);
   const members = named.filter((row) => row.member);
   const room = 2 * Math.floor(($('names').clientWidth - 12) / 13); // letters
   shorten(members.map((row) => row.text), room).forEach((short, index) => {
     members[index].short = short;
   });
-  fill($('names'), named.map((row) => [row.y, row.heading, row.text, row.state, room]), () =>
+  fill($('names'), named.map((row) =>
+    [row.y, row.heading, row.text, row.state, row.member?.id, room]), () =>
     named.map(({ y, height, heading, text, short = text, state, member, value }) => {
       const onclick = () => (member ? show(member) : draw(open.add(value)));
       const node = heading ? h('h3', {}, heading, h('small', {}, text))
@@ -119,8 +132,8 @@ function drawLines(rows, height, grid, { story, from, to, mark }) {
       const isThick = state === 'failed' || state === 'suspect';
       const thin = state !== 'alive' ? 'left' : tall === NAMED ? state : 'dense';
       const path = isThick || state === 'away' ? state : thin;
-      const size = isThick ? tall - (tall === NAMED ? 2 : 0)
-        : Math.min(tall, { alive: 3, away: 7 }[path] ?? 1);
+      const size = isThick ? tall - (tall === NAMED ? 6 : 0)
+        : Math.min(tall, { alive: 5, away: 8 }[path] ?? 1);
       box(path, x(begin), x(end), y + Math.floor((tall - size) / 2), size);
     }
     for (const each of member?.changes ?? []) {
@@ -134,14 +147,33 @@ function drawLines(rows, height, grid, { story, from, to, mark }) {
   for (const path of svg.children) path.setAttribute('d', paths[path.classList[0]].join(''));
 }
 
-// Returns what is under the mouse: a member, and the time there.
-export function drawChart(view) {
+// Draws members or instances, as `noun` says. Returns the id of the section.
+export function drawChart(data, subjects, noun) {
+  const view = { ...data, subjects, noun };
+  $('timeline').hidden = false; // its width is measured below
+  fill($('timeline').querySelector('h2'), noun, () => [`Timeline by ${noun}`]);
   const [rows, height] = layOut(view, chooseTag(view));
   drawNames(rows, view);
   drawLines(rows, height, drawAxis(view), view);
-  return ({ clientX, clientY }) => {
+  fill($('legend'), noun, () =>
+    Object.entries(LEGENDS[noun]).map(([className, text]) => h('span', { className }, text)));
+  const under = ({ clientX, clientY }) => {
     const { left, top, width } = $('lines').getBoundingClientRect();
     const row = rows.findLast((each) => each.y <= clientY - top);
     return [row?.member, view.from + ((clientX - left) / width) * (view.to - view.from)];
   };
+  $('lines').onclick = (event) => {
+    const [member] = under(event);
+    if (member) show(member);
+  };
+  $('lines').onmousemove = (event) => {
+    const [member, t] = under(event);
+    $('tip').hidden = !member;
+    if (!member) return;
+    const state = view.story.stateAt(member, t);
+    $('tip').textContent = `${clip(member.name)}: ${LEGENDS[noun][state] ?? state ?? 'not listed'}`;
+    $('tip').style.transform = `translate(${event.clientX + 12}px, ${event.clientY + 14}px)`;
+  };
+  $('lines').onmouseleave = () => { $('tip').hidden = true; };
+  return 'timeline';
 }

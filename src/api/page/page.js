@@ -1,35 +1,42 @@
 // The page of an agent: waits for its news, and shows them. Names come from the network, so they
 // only ever become text nodes.
 
-import { drawChart } from './chart.js';
-import { drawMembers } from './members.js';
-import { $, fill, h, showMember, showMembers, showRetained } from './panel.js';
-import { Story, clip, headline, many, number, utc } from './story.js';
+import { $, fill, h, memo, put } from './dom.js';
+import { listMembers, listServices, rewind } from './inventory.js';
+import { href, hrefAt, parameter, route, withParameter } from './route.js';
+import { Story, clip, headline, number, utc } from './story.js';
+import { drawView } from './views.js';
 
 const SPANS = { '10m': ['10 minutes', 10], '1h': ['hour', 60], '6h': ['6 hours', 360],
   '1d': ['day', 1440], '7d': ['week', 10_080] };
 const LOST_MS = 5000;
 const WAIT_MS = 3000; // then the agent answers without news, which shows that it runs
-const ROWS = 6; // shown at first
-const MANY = 2000; // with more members, all their services would take megabytes for each change
+const MANY = 2000; // with more members, their list is read less often
+const DEBOUNCE_MS = 200; // and a search starts only when the typing pauses this long
+const TYPING_MS = 500; // after a keystroke, new data waits this long
 
-const query = new URLSearchParams(location.search);
-const still = query.has('at') ? Date.parse(query.get('at')) : null; // the moment to show, or now
-const open = new Set(); // groups that show all their members
+const still = parameter('at') === null ? null : Date.parse(parameter('at')); // null: the live view
 let story = null;
 let status = null;
 let services = [];
-const reads = { status: {}, services: {} }; // what their last answers were
+const reads = { status: {}, services: {}, history: {} }; // what their last answers were
 let skew = 0; // the agent's clock, compared with ours
 let heard = Date.now(); // when the agent answered last, by our clock
-let news = 0; // how often to ask for news: the history can be a moment behind the status
-let found = {}; // the incidents
+let incidents = [];
+let historyError = null;
+let spans = {}; // the default time spans
+let loaded = 0; // the time span that `story` covers
+let data = null; // what was drawn last; a keystroke reuses it
+let pending = null; // the timer of a debounced search
+let typed = 0; // when the search box changed last
+let visit = 0; // counts the changes of view
 let listed = 0; // when the members were read last
-let under = () => []; // what is under the mouse
 
 const now = () => Math.max(Date.now() + skew, Date.parse(story?.last?.time ?? 0));
 const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
-const span = () => SPANS[$('span').value][1] * 60_000;
+const spanKey = () => (Object.hasOwn(SPANS, parameter('span')) ? parameter('span')
+  : spans[route().view === 'history' ? 'history' : 'other']);
+const span = () => SPANS[spanKey()][1] * 60_000;
 const size = () => Object.values(status?.members ?? {}).reduce((sum, count) => sum + count, 0);
 
 // With `last`, it sends the ETag of the last answer. It returns null if nothing is new.
@@ -41,6 +48,9 @@ async function get(path, last = {}) {
     { headers, cache: 'no-store', signal: AbortSignal.timeout(LOST_MS * 2) });
   const offset = Date.parse(answer.headers.get('Date')) + 500 - Date.now();
   if (Math.abs(offset - skew) > 1500) skew = offset;
+  heard = Date.now();
+  // Parsing a long list would delay the next keystroke.
+  for (let i = 0; i < 6 && Date.now() - typed < TYPING_MS; i += 1) await pause(TYPING_MS);
   const json = answer.status === 304 ? null : await answer.json();
   heard = Date.now();
   if (json?.error) throw Object.assign(new Error(json.error.message), { refusal: json.error });
@@ -51,10 +61,10 @@ async function get(path, last = {}) {
 }
 
 // Waits for news. A hidden tab only pauses: a browser has six connections for all its tabs.
-async function next(name, mayWait = true) {
+async function next(name) {
   const last = reads[name];
-  if (mayWait && last.index && document.hidden) await pause(1000);
-  else if (mayWait && last.index) {
+  if (last.index && document.hidden) await pause(1000);
+  else if (last.index) {
     try {
       return await get(`v1/${name}?wait=${WAIT_MS}ms&index=${last.index}`, last);
     } catch (error) {
@@ -74,65 +84,88 @@ async function getHistory(since) {
   }
 }
 
-// The shortest time that has the last failure in it.
-function chooseSpan(members) {
-  const last = Math.max(...members.filter((each) => each.status === 'failed')
-    .map((each) => Date.parse(each.since)));
-  const key = Object.keys(SPANS).find((each) => now() - last < SPANS[each][1] * 45_000);
-  $('span').value = query.get('span') in SPANS ? query.get('span') : (!still && key) || '10m';
+async function readIncidents() {
+  try {
+    // The agent's clock has microseconds, and the whole millisecond is meant.
+    const until = still === null ? '' : `?until=${new Date(still + 1).toISOString()}`;
+    incidents = (await get(`v1/incidents${until}`)).incidents.map((each) =>
+      ({ ...each, began: Date.parse(each.began), ended: Date.parse(each.ended) }));
+    historyError = null;
+  } catch (error) {
+    if (!error.refusal) throw error;
+    incidents = [];
+    historyError = `The history is not available: ${error.message}.`;
+  }
+}
+
+// The history shows all incidents by default, and the other views include the last failure.
+function chooseSpans() {
+  const covering = (incident) => Object.keys(SPANS).find((each) =>
+    !incident || (still ?? now()) - incident.began < SPANS[each][1] * 45_000) ?? '7d';
+  spans = { history: covering(incidents[0]),
+    other: covering(still === null && incidents.findLast((each) => each.failure)) };
 }
 
 async function load() {
+  if (!story) await readIncidents();
+  if (!story) chooseSpans();
+  const wanted = span();
   const { members } = await get('v1/members');
-  if (!story) chooseSpan(members);
   const fresh = new Story();
-  fresh.add(await getHistory((still ?? now()) - span() * 1.2));
+  fresh.add(await getHistory((still ?? now()) - wanted * 1.2));
   fresh.setMembers(members);
-  story = fresh;
+  [story, loaded] = [fresh, wanted];
 }
 
 async function update() {
+  const { sorted } = story;
   story.add(await getHistory(story.last ? Date.parse(story.last.time) : now() - span()));
+  // Events do not include a member's version, so the list is read after every change of a member.
+  story.isStale ||= story.sorted !== sorted;
   const moment = story.at(now());
   const isComplete = ([state, count]) => moment[state].length === count;
-  if (Object.entries(status.members).every(isComplete)) return;
+  if (!story.isStale && Object.entries(status.members).every(isComplete)) return;
   // A long list is read once a second for each thousand members.
-  if (size() > MANY && Date.now() - listed < size()) {
-    news = 2;
-    return;
-  }
+  if (size() > MANY && Date.now() - listed < size()) return;
   listed = Date.now();
   story.setMembers((await get('v1/members')).members);
+  story.isStale = false;
 }
 
 async function readServices() {
-  status ??= await get('v1/status');
-  if (size() > MANY) reads.services.etag = null;
-  services = size() > MANY ? [] : (await next('services'))?.services ?? services;
+  if (still !== null && reads.services.isRead) return;
+  await pause(services.length / 10); // a long list takes megabytes for each change
+  services = (await next('services'))?.services ?? services;
 }
 
 async function readStatus() {
-  const digest = () => JSON.stringify([status?.view.version, status?.members, status?.isolated]);
-  const before = digest();
-  status = await next('status', Boolean(story) && news <= 0) ?? status;
-  if (!story) await load();
-  if (digest() !== before) news = 2;
-  if (news > 0) await update();
-  news -= 1;
+  if (still === null || !status) status = await next('status') ?? status;
+}
+
+async function readHistory() {
+  status ??= await get('v1/status');
+  if (!story || span() > loaded) await load();
+  else if (still === null) await update();
+  const state = reads.history;
+  if (!state.isRead || (still !== null && !historyError)) return;
+  if ((state.last === story.last && !historyError) || Date.now() < state.due) return;
+  // The agent reads its whole history for this, so the pause grows with the response time.
+  const [began, { last }] = [Date.now(), story];
+  await readIncidents();
+  Object.assign(state, { last, due: Date.now() + Math.min(10_000, 5 * (Date.now() - began)) });
 }
 
 // Reads at most once a second.
 async function follow(name, read) {
-  do {
+  for (;;) {
     const second = pause(1000);
-    reads[name].refusal = await read().catch((error) => {
+    reads[name].refusal = await read().then(() => { reads[name].isRead = true; }, (error) => {
       reads[name].index = null;
       return error.refusal;
     });
-    reads[name].isBegun = true;
-    draw();
+    if (Date.now() - typed > TYPING_MS) requestDraw();
     await second;
-  } while (still === null || !story);
+  }
 }
 
 function say({ tone, lead, rest = '', aside = '' }, ...trust) {
@@ -140,7 +173,7 @@ function say({ tone, lead, rest = '', aside = '' }, ...trust) {
     [h('b', { className: tone }, lead), ` ${rest} `, h('span', {}, aside)]);
   fill($('trust'), trust, () => trust.map((part) => (part.b ? h('b', {}, part.b) : part)));
   document.body.dataset.tone = tone;
-  document.title = `${lead.replace(/[.,]$/, '')} | ${status?.cluster ?? 'muster'}`;
+  document.title = `${lead.replace(/[.,]$/, '')} | ${status?.cluster ?? 'Muster'}`;
   const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 8 8">
     <circle cx="4" cy="4" r="4" fill="${getComputedStyle($('headline').firstChild).color}"/></svg>`;
   if ($('icon').shown !== icon) $('icon').href = `data:image/svg+xml,${encodeURIComponent(icon)}`;
@@ -158,7 +191,8 @@ function trust({ isIsolated, hasLostMost }) {
       : 'Compare it with the web UI of a member that is listed as failed. ');
   }
   if (still !== null) {
-    line.unshift({ b: `Showing the cluster as of ${utc(still, 0)}. ` });
+    line.unshift({ b: `Showing the cluster as of ${utc(still, 0)}. ` },
+      'Addresses and tags are the latest known values. ');
   } else if (findings.length > 0) {
     // The headline reports an isolation whose cause is unknown.
     const [{ code, finding }] = findings;
@@ -174,66 +208,21 @@ function trust({ isIsolated, hasLostMost }) {
   return line;
 }
 
-function link(t) {
-  const at = new URLSearchParams(query);
-  at.set('at', `${new Date(t).toISOString().slice(0, 19)}Z`);
-  return `?${at}`;
-}
+let timer = null;
 
-const tools = { get, now, link, servicesOf: (id) =>
-  (size() > MANY ? null : services.filter((each) => each.member.id === id)) };
-
-const button = (text, onclick) => h('button', { type: 'button', onclick }, text);
-
-// Shows the first rows of a list, and a button for the others.
-function drawRows(id, all, textsOf, build) {
-  const shown = all.slice(0, open.has(id) ? all.length : ROWS);
-  const texts = shown.map(textsOf);
-  const rest = all.length - shown.length;
-  fill($(id), [texts, rest], () => {
-    const lines = shown.map((each, index) => build(texts[index], each));
-    if (rest) lines.push(h('li', {}, button(`Show ${rest} more`, () => draw(open.add(id)))));
-    return lines;
-  });
-}
-
-function drawNote(id, text) {
-  fill($(id), text, () => [h('li', { className: 'none' }, text)]);
-}
-
-function drawIncidents(all, t) {
-  if (!all.length) {
-    drawNote('incidents', `No incidents were recorded in the last ${SPANS[$('span').value][0]}.`);
-    return;
-  }
-  const when = (each) => (each.isLate ? `by ${utc(each.t, t)}` : utc(each.t, t));
-  drawRows('incidents', all, (each) => [when(each), each.who, each.what, each.outcome],
-    ([time, who, what, outcome], { members, isOpen, t: at }) =>
-      h('li', { className: isOpen ? 'open' : '' },
-        h('a', { href: link(at + 1000), title: 'Show the cluster at this time' }, time),
-        members.length ? button(who, () => showMembers(members, tools)) : h('b', {}, who),
-        h('span', {}, what), h('em', {}, outcome)));
-}
-
-function drawServices() {
-  if (still !== null) {
-    drawNote('services', 'Services are shown only in the live view.');
-  } else if (size() > MANY) {
-    drawNote('services', `Services are not listed for clusters of more than ${number(MANY)} ` +
-      'members. Select a member to see its services.');
-  } else if (!services.length) {
-    drawNote('services', 'No services are registered.');
-  } else {
-    drawRows('services', story.services(services), (row) => row, ([who, counts, lost]) =>
-      h('li', { className: 'open' }, h('b', {}, who), h('span', {}, counts), h('em', {}, lost)));
-  }
+// Several responses that arrive together are drawn once.
+function requestDraw() {
+  timer ??= setTimeout(() => {
+    timer = null;
+    draw();
+  }, 50);
 }
 
 function draw() {
-  if (still === null && !reads.services.isBegun && Date.now() - heard <= LOST_MS) return;
-  const refusal = reads.status.refusal ?? reads.services.refusal;
-  const isLost = (still === null || !story) && Date.now() - heard > LOST_MS;
-  $('picture').hidden = isLost || refusal || !story;
+  const isReady = story && reads.services.isRead;
+  const refusal = reads.status.refusal ?? reads.services.refusal ?? reads.history.refusal;
+  const isLost = (still === null || !isReady) && Date.now() - heard > LOST_MS;
+  $('picture').hidden = isLost || refusal || !isReady;
   const wantsToken = refusal?.cause === 'bad_token' ||
     /must send a token$/.test(refusal?.message);
   $('login').hidden = !wantsToken;
@@ -248,14 +237,27 @@ function draw() {
       rest: `since ${utc(heard + skew, now())}.` },
     'The cluster is hidden because the data may be stale. This page retries automatically. ',
     'Check that the agent is running and that this computer can reach it.');
-  } else if (story) {
+  } else if (isReady) {
     drawPicture(still ?? now());
   }
 }
 
-function drawPicture(t) {
+const membersOf = memo((_sorted) => {
+  const members = listMembers(story, still);
+  // A live member takes precedence over a former member with the same name.
+  const ranked = [...members, ...members.filter((each) => each.status === 'alive')];
+  return { members, named: new Map(ranked.map((each) => [each.name, each])) };
+});
+const servicesOf = memo((list) => listServices(still === null ? list : rewind(list, story, still)));
+
+// Everything that the views show.
+function collect(t) {
   const to = still === null ? t : Math.min(now(), t + span() * 0.2);
-  const from = to - span();
+  return { ...membersOf(story.sorted), ...servicesOf(services), story, incidents, historyError, t,
+    from: to - span(), to, mark: still, period: SPANS[spanKey()][0], get, draw, visit };
+}
+
+function drawPicture(t) {
   const moment = story.at(t);
   if (still === null) {
     moment.isIsolated = status.isolated;
@@ -264,54 +266,74 @@ function drawPicture(t) {
   } else {
     moment.isBlind ||= !story.stateAt(story.members.get(status.id), t);
   }
-  if (found.story !== story.sorted || t - found.t > 10_000) {
-    found = { story: story.sorted, t, all: story.incidents(from, t), open: story.incidents(t, t) };
-  }
-  say(headline(moment, found.open, clip(status.name), t, services), ...trust(moment));
-  drawIncidents(found.all, t);
-  drawServices();
-  drawMembers({ story, t, isPast: still !== null, draw,
-    show: (id) => showMember(story.members.get(id), tools) });
-  under = drawChart({ story, from, to, mark: still, wanted: query.get('by'), open, draw,
-    find: $('find').value.trim().toLowerCase(), show: (member) => showMember(member, tools) });
-  $('moment').textContent = still === null ? 'Link to this point in time' : 'Back to the live view';
-  $('moment').href = still === null ? link(t) : location.pathname;
+  data = collect(t);
+  say(headline(moment, clip(status.name), t, data.services), ...trust(moment));
+  put($('cluster'), status.cluster);
+  put($('version'), `v${status.version}`);
+  if ($('span').value !== spanKey()) $('span').value = spanKey();
+  $('moment').href = hrefAt(t, location.hash);
+  $('live').href = withParameter('at', null);
+  drawView(data);
 }
 
 function choose({ target: { id, value } }) {
-  query.set(id, value);
-  history.replaceState(null, '', `?${query}`);
-  found = {};
-  (id === 'span' ? load() : Promise.resolve()).then(draw, draw);
+  history.pushState(null, '', withParameter(id, value));
+  draw();
+}
+
+let place = location.hash.split('?')[0]; // sorting, paging and filtering stay in the same place
+
+function navigate() {
+  const before = place;
+  [place] = location.hash.split('?');
+  $('search').value = route().options.get('q') ?? '';
+  $('tip').hidden = true;
+  if (place !== before) {
+    visit += 1;
+    chooseSpans();
+    scrollTo(0, 0);
+    if (!$('bar').contains(document.activeElement)) $('main').focus({ preventScroll: true });
+  }
+  draw();
+}
+
+// A search is one entry in the browser's history, however many keys are typed.
+function search() {
+  const url = href('search', '', { q: $('search').value });
+  history[route().view === 'search' ? 'replaceState' : 'pushState'](null, '', url);
+  place = href('search');
+  typed = Date.now();
+  if ($('picture').hidden) return;
+  clearTimeout(pending);
+  if (size() > MANY) pending = setTimeout(() => drawView(data), DEBOUNCE_MS);
+  else drawView(data);
 }
 
 $('span').append(...Object.entries(SPANS).map(([value, [text]]) => h('option', { value }, text)));
 $('span').onchange = choose;
 $('by').onchange = choose;
-$('find').oninput = draw;
+$('search').oninput = search;
+$('search').value = route().options.get('q') ?? '';
+$('live').hidden = still === null;
+$('live').href = withParameter('at', null);
 $('token').onchange = () => { sessionStorage.token = $('token').value.replace(/[^!-~]/g, ''); };
-$('retained').onclick = () => showRetained(tools);
-$('lines').onclick = (event) => {
-  const [member] = under(event);
-  if (member) showMember(member, tools);
+document.onkeydown = (event) => {
+  if (event.key !== '/' || event.target.matches('input')) return;
+  event.preventDefault();
+  $('search').focus();
+  $('search').select();
 };
-$('lines').onmousemove = (event) => {
-  const [member, t] = under(event);
-  $('tip').hidden = !member;
-  if (!member) return;
-  $('tip').textContent = `${clip(member.name)}: ${story.stateAt(member, t) ?? 'not listed'}`;
-  $('tip').style.transform = `translate(${event.clientX + 12}px, ${event.clientY + 14}px)`;
-};
-$('lines').onmouseleave = () => { $('tip').hidden = true; };
-document.onvisibilitychange = draw;
 
 if (Number.isNaN(still)) {
-  say({ tone: 'lost', lead: `'${clip(query.get('at'))}' is not a valid time.` },
+  say({ tone: 'lost', lead: `'${clip(parameter('at'))}' is not a valid time.` },
     'Use the format 2026-12-22T11:09:36Z.');
 } else {
+  addEventListener('popstate', navigate);
+  addEventListener('redraw', draw);
+  document.onvisibilitychange = draw;
   follow('status', readStatus);
-  if (still === null) {
-    follow('services', readServices);
-    setInterval(draw, 1000);
-  }
+  follow('services', readServices);
+  follow('history', readHistory);
+  // A request that hangs must not leave stale data on the screen.
+  setInterval(() => Date.now() - heard > LOST_MS && requestDraw(), 1000);
 }

@@ -1,36 +1,10 @@
-// Builds elements, and what opens beside the page: the evidence about a member, the members of an
-// incident, and the retained events.
+// The sections that load their own data: the diagnosis of a member, and the retained events.
 
+import { $, h, memo, put } from './dom.js';
+import { hrefAt } from './route.js';
 import { clip, duration, explain, join, many, utc } from './story.js';
 
-let opened = 0; // a late answer must not replace a newer panel
-
-export const $ = (id) => document.getElementById(id);
-
-export const tagsOf = ({ tags }) => Object.entries(tags).map(([key, value]) => `${key}=${value}`);
-
-// An element. Texts become text nodes, so they need no escaping.
-export function h(tag, properties, ...children) {
-  const node = Object.assign(document.createElement(tag), properties);
-  node.append(...children);
-  return node;
-}
-
-// Replaces the content only if it is new, so that a click or a selection is not lost.
-export function fill(node, key, build) {
-  const text = JSON.stringify(key);
-  if (node.shown === text) return;
-  node.shown = text;
-  node.replaceChildren(...build());
-}
-
-function show(title, ...nodes) {
-  $('details').replaceChildren(h('h2', {}, title), ...nodes);
-  if (!$('panel').open) $('panel').showModal();
-  opened += 1;
-  return opened;
-}
-
+const show = (id, ...nodes) => put($(id).lastElementChild, ...nodes);
 const list = (items) => h('ul', {}, ...items.map((each) => h('li', {}, ...[each].flat())));
 
 function attempts(each, now) {
@@ -65,41 +39,42 @@ function describe({ t, to, reason, isRestart, isLate }, next) {
   return isMeasured ? `${to} for ${duration(next.t - t)}${cause}` : `${to ?? 'removed'}${cause}`;
 }
 
-export async function showMember(member, { get, now, link, servicesOf }) {
-  const t = now();
-  const why = h('div', {}, h('p', {}, 'Querying the other members ...'));
-  const changes = member.changes.slice(-12).reverse().map((each, index, all) =>
-    [h('a', { href: link(each.t) }, utc(each.t, t)), ` ${describe(each, all[index - 1])}`]);
-  const facts = h('p', { className: 'facts' }, [member.address, ...tagsOf(member)].join('  '));
-  get(`v1/members/${member.id}`).then(({ agent, rtt_ms: rtt, status }) => {
-    facts.append(`\nmuster ${agent}`, rtt && status === 'alive' ? `  round trip ${rtt} ms` : '');
-  }, (error) => facts.append(`\n${error.message}`));
-  const its = servicesOf(member.id) ?? await get(`v1/services?member=${member.id}`)
-    .then((answer) => answer.services, (error) => facts.append(`\n${error.message}`) ?? []);
-  const services = its.map(({ service, address, status, reason }) =>
-    [h('b', {}, service), ` at ${address}: ${status}${reason ? `, ${reason}` : ''}`]);
-  const mine = show(member.name, facts, why,
-    ...services.length ? [h('h3', {}, 'Services'), list(services)] : [],
-    h('h3', {}, 'History'), list(changes));
-  const nodes = await get(`v1/members/${member.id}/why`).then((answer) => evidence(answer, t),
-    (error) => [h('p', {}, `The probe results could not be loaded: ${error.message}.`)]);
-  if (mine === opened) why.replaceChildren(...nodes);
+// The diagnosis queries other members, so it is loaded only once per visit and status change.
+const diagnose = memo((id, get) => {
+  const result = {};
+  get(`v1/members/${id}`).then(({ rtt_ms: rtt, status }) => {
+    result.roundTrip = rtt && status === 'alive' ? `${rtt} ms` : '';
+    return get(`v1/members/${id}/why`);
+  }).then((why) => { result.why = why; }, (error) => { result.error = error; })
+    .then(() => dispatchEvent(new Event('redraw')));
+  return result;
+});
+
+// Returns the round-trip time, once it is known.
+export function drawDiagnosis({ id, changes }, { get, t, visit, mark }) {
+  show('changes', list(changes.filter((each) => each.t <= (mark ?? Infinity)).slice(-12).reverse()
+    .map((each, index, all) =>
+      [h('a', { href: hrefAt(each.t) }, utc(each.t, t)), ` ${describe(each, all[index - 1])}`])));
+  if (mark !== null) return '';
+  const { why, error, roundTrip } = diagnose(id, get, visit, changes.at(-1).t);
+  const note = error ? `The probe results could not be loaded: ${error.message}.`
+    : 'Querying the other members ...';
+  show('diagnosis', ...why ? evidence(why, t) : [h('p', {}, note)]);
+  return roundTrip;
 }
 
-export function showMembers(members, tools) {
-  if (members.length === 1) return showMember(members[0], tools);
-  return show(many(members.length, 'member'), list(members.map((member) =>
-    h('button', { type: 'button', onclick: () => showMember(member, tools) }, member.name))));
-}
-
-export async function showRetained({ get, now }) {
-  const mine = show('Retained events', h('p', {}, 'Loading ...'));
+const loadRetained = memo(async (get) => {
+  show('retained', h('p', {}, 'Loading ...'));
   const item = ({ name, key, payload, payload_base64: data, from, time }) => [
     h('b', {}, name), ` ${key ?? ''}`,
     h('pre', {}, payload ?? `${many(Math.floor(data.length * 0.75), 'byte')} of binary data`),
-    h('small', {}, `from ${clip(from.name)}, ${utc(Date.parse(time), now())}`)];
+    h('small', {}, `from ${clip(from.name)}, ${utc(Date.parse(time), 0)}`)];
   const rows = await get('v1/retained').then(({ events }) => events.map(item),
     (error) => [error.message]);
-  if (!rows.length) rows.push('There are no retained events.');
-  if (mine === opened) show('Retained events', list(rows));
+  show('retained', list(rows.length ? rows : ['There are no retained events.']));
+});
+
+export function drawRetained({ get, visit }) {
+  loadRetained(get, visit);
+  return 'retained';
 }
