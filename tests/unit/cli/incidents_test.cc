@@ -172,6 +172,14 @@ TEST_F(Incidents, AProgramThatIsStoppedOnPurpose) {
             "50: web:80 on a stopped (it was removed)\n");
 }
 
+TEST_F(Incidents, AnOutageOfAnInstanceEndsWhenItIsStopped) {
+  ServiceAt(0, "down", "up", "a", "refused");
+  ServiceAt(9, "down", "down", "a", "the application stopped with exit code 0");
+  EXPECT_EQ(Found(),
+            "0+9: web:80 on a went down (refused)\n"
+            "9: web:80 on a stopped (the application stopped with exit code 0)\n");
+}
+
 TEST_F(Incidents, AProgramThatHasDoneItsWork) {
   ServiceAt(0, "down", "up", "a", "exit code 0");
   EXPECT_EQ(Found(), "0: web:80 on a stopped (exit code 0)\n");
