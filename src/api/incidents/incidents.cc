@@ -345,7 +345,7 @@ void Finder::TakeService(EventAnswer event) {
     // The member has an incident. An earlier failure of the instance lasts until it is up again.
     if (reason == kMemberLeft || !TroubleOf(*event.member).failure) EndTrouble(event);
   } else if (event.from == "draining" || reason == kServiceRemoved || reason == "exit code 0" ||
-             reason.starts_with("the application stopped ")) {
+             reason.starts_with(model::kApplicationStopped)) {
     EndTrouble(event);
     Add(event, "stopped", reason);
   } else {
