@@ -157,7 +157,7 @@ If a file is invalid, the agent keeps its previous values, and the exit code is 
 file has an error, no service or handler is changed.
 
 A warning lists the changed settings that require 'muster restart'. 'muster doctor' reports these
-settings until you restart the agent, and reports a failed reload until a later one succeeds.
+settings until you restart the agent, and reports a failed reload until you correct the file.
 )"};
 
 const CommandText kRestartText = {
