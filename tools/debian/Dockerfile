@@ -17,6 +17,7 @@ RUN apt-get update && \
     DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       /tmp/muster_*_"$(dpkg --print-architecture)".deb ca-certificates libpq5 && \
     install --directory --owner muster --group muster --mode 700 /var/lib/muster && \
+    install --directory --owner muster --group muster --mode 755 /run/muster && \
     apt-get clean && rm -rf /var/lib/apt/lists/* /tmp/muster_*
 ENV XDG_STATE_HOME=/var/lib
 VOLUME /var/lib/muster

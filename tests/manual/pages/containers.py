@@ -297,8 +297,9 @@ def the_pods_form_a_cluster(page):
         pod.start()
     ids, key = expect_a_cluster(page, pods)
     assert ids[2] == earlier_id
-    assert "200" not in page.web1.run(
-        "curl -so /dev/null -w '%{http_code}' http://10.0.1.12:7980/v1/members")
+    for ip in "10.0.1.12", "127.0.0.1":  # a sidecar proxy connects from a local address
+        assert "200" not in page.web1.run(
+            f"curl -so /dev/null -w '%{{http_code}}' http://{ip}:7980/v1/members")
     pods[0].expect("web", "muster send hello --wait all")
     pods[0].expect("web", "! muster leave", "'operate' permission")
 
