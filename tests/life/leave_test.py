@@ -1,5 +1,6 @@
 """A graceful stop delivers the events that the agent has accepted, or warns."""
 
+from programs_test import write
 from rack import DEADLINE, RackTest, until
 from tests.harness import timing
 
@@ -36,3 +37,21 @@ class LeaveTest(RackTest):
         single.succeeds("send note local")
         for each in host, single:
             self.assertRegex(each.muster("leave"), f"^0 (?!.*{WARNING})")
+
+    def test_a_leave_returns_after_the_exit_and_one_signal_does_not_interrupt_it(self):
+        token = write(f"{self.rack.folder}/token", "a1" * 16, 0o600)
+        tokens = write(f"{self.rack.folder}/tokens", f"operate {'a1' * 16}", 0o600)
+        # A datastore that does not respond delays the exit.
+        host = self.rack.add("--datastore=redis://127.0.0.1", "--http=127.0.0.1:80",
+                             f"--http-tokens={tokens}")
+        host.drop("tcp dport 6379")
+        for command in (host.command("leave"), [self.rack.program, "leave", f"--token-file={token}",
+                                                "--agent=http://127.0.0.1:80"]):
+            host.start()
+            self.assertEqual(host.spawn(*command).wait(DEADLINE), 0)
+            self.assertEqual(host.agent.poll(), 0)
+        host.start()
+        host.get("/v1/leave", "POST")
+        until(lambda: "id" in host.get("/v1/status"), False)
+        host.agent.terminate()
+        self.assertEqual(host.agent.wait(DEADLINE), 0)

@@ -90,7 +90,8 @@ void Lifecycle::EndRestart() {
 // ---- The end ----
 
 void Lifecycle::OnSignal(int signal) {
-  if (state_ >= State::kLeaving) return steps_.ExitAtOnce(ExitCode::kInterrupted);
+  if (std::exchange(has_signal_, true)) return steps_.ExitAtOnce(ExitCode::kInterrupted);
+  if (state_ >= State::kLeaving) return;
   state_ = State::kLeaving;
   steps_.Leave(signal);
 }

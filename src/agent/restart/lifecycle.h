@@ -76,6 +76,7 @@ class Lifecycle {
   Steps& steps_;
   State state_ = State::kRunning;
   ExitCode exit_code_ = ExitCode::kOk;
+  bool has_signal_ = false;
   // What a restart has open, also after the state has moved on.
   Tried tried_;                  // its caller waits
   bool is_api_closed_ = false;   // so the API cannot end a leave, and cannot be closed again

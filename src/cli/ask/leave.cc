@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
+#include "src/cli/ask/agent_process.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -17,6 +18,7 @@ struct ForceLeaveOptions {
 };
 
 Outcome RunLeave(Context& context) {
+  const AgentProcess agent(context);
   const auto answer = Ask<api::LeaveAnswer>(context, "POST", "/v1/leave");
   if (!answer.ok()) return answer.failure();
   if (answer->warning) context.output.Warn(TerminalSafe(*answer->warning));
@@ -29,7 +31,11 @@ Outcome RunLeave(Context& context) {
                            " notified peers confirmed",
                            answer->confirmed > 0 ? "; they will inform the others" : ""));
   });
-  return ExitCode::kOk;
+  if (agent.AwaitExit(context.WithinDeadline(context.timeout))) return ExitCode::kOk;
+  Failure late = StoppedAfter(context.timeout);
+  late.fact = "the agent has left the cluster, but its process is still running";
+  late.remedy = kSeeLog;
+  return late;
 }
 
 // An address can pass to another host, so it never chooses the member to remove.
@@ -76,11 +82,13 @@ Outcome RunForceLeave(Context& context, const ForceLeaveOptions& options) {
   return ExitCode::kOk;
 }
 
-const CommandText kLeaveText = {"leave", "", "leave the cluster and shut down the agent gracefully",
-                                R"(  muster leave
+const CommandText kLeaveText = {
+    "leave", "", "leave the cluster and shut down the agent gracefully",
+    R"(  muster leave
   muster leave --agent /var/lib/muster/127.0.0.2_7946/agent.sock
 )",
-                                R"(Prints how many peers confirmed that the agent is leaving.
+    R"(Prints how many peers confirmed that the agent is leaving. If the agent runs on this host,
+the command waits until it has exited.
 )"};
 
 const CommandText kForceLeaveText = {

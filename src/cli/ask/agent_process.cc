@@ -1,0 +1,96 @@
+#include "src/cli/ask/agent_process.h"
+
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <climits>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <string_view>
+
+namespace muster::cli {
+namespace {
+
+constexpr std::string_view kSocketScheme = "unix:";
+constexpr int kPeerPidfd = 77;  // SO_PEERPIDFD of Linux 6.5, which older headers lack
+
+// Empty if the agent has no Unix socket that this command can use.
+std::string LocalSocketOfAgent(Context& context) {
+  const std::string& given = context.transport.url();
+  if (given.starts_with(kSocketScheme)) return given.substr(kSocketScheme.size());
+  const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!status.ok()) return "";
+  for (const std::string& url : status->api) {
+    absl::StatusOr<api::Client> client = api::Client::Create(url);
+    if (!url.starts_with(kSocketScheme) || !client.ok()) continue;
+    // If the agent is on another host, this host's agent can have the same path.
+    const auto response = client->Call("GET", kStatusPath, "", Duration::Seconds(1));
+    if (!response.ok()) continue;
+    const auto local = api::ReadAnswer<api::StatusAnswer>(response->body);
+    if (local && local->id == status->id) return url.substr(kSocketScheme.size());
+  }
+  return "";
+}
+
+std::string ArgumentsOfProcess(pid_t process) {
+  std::ostringstream text;
+  text << std::ifstream("/proc/" + std::to_string(process) + "/cmdline").rdbuf();
+  return text.str();
+}
+
+bool CanAwaitProcess(pid_t process) {
+  const std::string arguments = ArgumentsOfProcess(process);
+  if (arguments.empty()) return true;  // /proc hides it
+  // The listener can be a proxy, such as ssh, which does not exit with the agent.
+  if (arguments.find(std::string_view("\0agent\0", 7)) == std::string::npos) return false;
+  // When the main command of a container exits, the kernel kills the container's other processes.
+  // Process 1 is that command, or an init process that has it as its last arguments.
+  return !ArgumentsOfProcess(1).ends_with(arguments);
+}
+
+int OpenPeerProcess(int connection) {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return -1;
+  if (peer.pid != 0) {
+    if (!CanAwaitProcess(peer.pid)) return -1;
+    return static_cast<int>(syscall(SYS_pidfd_open, peer.pid, 0));
+  }
+  // The agent is outside this PID namespace.
+  int pidfd = -1;
+  size = sizeof pidfd;
+  return getsockopt(connection, SOL_SOCKET, kPeerPidfd, &pidfd, &size) == 0 ? pidfd : -1;
+}
+
+}  // namespace
+
+AgentProcess::AgentProcess(Context& context) {
+  const std::string path = LocalSocketOfAgent(context);
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (path.empty() || path.size() >= sizeof address.sun_path) return;
+  path.copy(address.sun_path, path.size());
+  const int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (connection < 0) return;
+  if (connect(connection, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) {
+    pidfd_ = OpenPeerProcess(connection);
+  }
+  close(connection);
+}
+
+AgentProcess::~AgentProcess() {
+  if (pidfd_ >= 0) close(pidfd_);
+}
+
+bool AgentProcess::AwaitExit(Duration limit) const {
+  if (pidfd_ < 0) return true;
+  pollfd exited = {pidfd_, POLLIN, 0};
+  return poll(&exited, 1, static_cast<int>(std::min<int64_t>(limit.millis_ceil(), INT_MAX))) > 0;
+}
+
+}  // namespace muster::cli
