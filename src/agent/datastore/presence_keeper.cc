@@ -80,6 +80,7 @@ PresenceKeeper::PresenceKeeper(Options options)
     Announce(api::StoreEvent::kReplaced, text);
   };
   store_ = options_.open(std::move(wanted));
+  last_url_ = store_->shown();
   Arm();
 }
 
@@ -125,6 +126,11 @@ void PresenceKeeper::OnEvent(const core::Event& event) {
   } else if (options_.driver->node().members().self().incarnation != written_) {
     plan_.Changed(now);  // every change of tags raises the incarnation
   }
+  Arm();
+}
+
+void PresenceKeeper::RefreshSoon() {
+  plan_.Changed(options_.driver->now());
   Arm();
 }
 
@@ -343,6 +349,12 @@ absl::Status PresenceKeeper::Named(const absl::Status& error) const {
 
 void PresenceKeeper::NoteOutcome(Part part, const absl::Status& status) {
   using State = store::PresenceStatus::State;
+  if (const std::string url = store_->shown(); std::exchange(last_url_, url) != url) {
+    LOG(INFO) << runtime::DetailLine("note", "the datastore URL has changed to " + url);
+    // The new server lacks this host's record, and may have those of unknown hosts.
+    plan_.Changed(options_.driver->now());
+    plan_.Lonely(options_.driver->now());
+  }
   const bool is_mended = status.ok() && !outcomes_[part].ok();
   outcomes_[part] = status;
   if (is_mended) plan_.TryAgain(options_.driver->now());

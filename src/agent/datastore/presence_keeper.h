@@ -45,6 +45,8 @@ class PresenceKeeper : public api::Presence {
 
   // Must get every event of the driver.
   void OnEvent(const core::Event& event);
+  // Makes the store read its URL again soon.
+  void RefreshSoon();
   // Removes the record if `goodbye`, then closes the store. `closed` runs later, on the loop, after
   // at most two times kCloseMs. clean == false means that a file operation still hangs: then
   // neither the keeper nor the loop can be destroyed.
@@ -83,6 +85,7 @@ class PresenceKeeper : public api::Presence {
 
   Options options_;
   std::unique_ptr<store::PresenceStore> store_;  // null: none
+  std::string last_url_;                         // of the last operation
   PresencePlan plan_;
   Outsiders outsiders_{&options_.driver->node()};
   runtime::Timer timer_;  // the next operation, or the time limit of a stop

@@ -308,6 +308,7 @@ class ThreadedStore final : public PresenceStore {
   void ExpireIn(Duration left, Operation* operation);
   void Expire(Operation* operation);
   void DeliverFront();
+  absl::Status FollowUrl();
   absl::StatusOr<DatastoreUrl> ReadUrl();
   Error TimeoutError(const Operation& operation) const;
   void Watch();
@@ -392,8 +393,12 @@ void ThreadedStore::Begin(const std::shared_ptr<Operation>& operation) {
   StopWatching();
   ExpireIn(left, operation.get());
   const auto status = std::make_shared<std::optional<absl::Status>>();
-  thread_.Run([operation, status] { *status = operation->work(); },
-              [this, operation, status] { Worked(operation.get(), *status); });
+  thread_.Run(
+      [this, operation, status] {
+        const absl::Status followed = FollowUrl();
+        *status = followed.ok() ? operation->work() : followed;
+      },
+      [this, operation, status] { Worked(operation.get(), *status); });
 }
 
 // `status` is unset if the work did not run.
@@ -470,6 +475,16 @@ void ThreadedStore::Close(std::function<void()> closed) {
               });
 }
 
+// On the thread, before each operation: drops a connection whose URL is outdated. A URL that cannot
+// be read does not end a working connection, because its file may be in the middle of a rewrite.
+absl::Status ThreadedStore::FollowUrl() {
+  if (!fresh_) return absl::OkStatus();
+  const absl::StatusOr<DatastoreUrl> url = fresh_();
+  if (!url.ok() || *url == url_.Get()) return absl::OkStatus();
+  client_->Disconnect();
+  return ReadUrl().status();
+}
+
 // On the thread, before each new connection.
 absl::StatusOr<DatastoreUrl> ThreadedStore::ReadUrl() {
   const DatastoreUrl last = url_.Get();
@@ -477,6 +492,8 @@ absl::StatusOr<DatastoreUrl> ThreadedStore::ReadUrl() {
   if (url.ok() && url->kind != last.kind) {
     url = InvalidUrl(absl::StrCat("the datastore URL is no longer a ", last.kind, " URL"),
                      "restart the agent");
+  } else if (url.ok() && *url != last && !client_->file().empty()) {
+    url = InvalidUrl("the datastore URL now names another file", "restart the agent");
   }
   if (!url.ok()) return Error::Of(url.status()).WithKind(absl::StatusCode::kFailedPrecondition);
   url_.Exchange(*url);
