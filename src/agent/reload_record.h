@@ -15,7 +15,7 @@ namespace muster::agent {
 // successful restart begins with a new record.
 class ReloadRecord {
  public:
-  // Of the config file, the tokens and the certificate. The key file has a check of its own.
+  // Of the config file, tokens, certificate and datastore-file. The key file has its own check.
   void NoteReload(const absl::Status& result);
   // Call this first, and only if the config file was valid.
   void NotePending(std::vector<std::string> settings) { pending_ = std::move(settings); }
@@ -24,8 +24,17 @@ class ReloadRecord {
   api::ConfigState state() const {
     return {!reload_error_.ok(), !restart_error_.ok(), pending_.size()};
   }
-  // Nothing if the agent uses all that it has read.
-  std::optional<api::Dns::Check> Examine() const;
+
+  // What a new look at the files has found.
+  struct Present {
+    Error reload;   // why a reload would fail now
+    Error restart;  // why a restart would; only checked after a rejected one
+    Error secrets;  // why the key file or the datastore-file is unusable
+    std::vector<std::string> needs_reload;
+    std::optional<std::vector<std::string>> needs_restart;  // unset: unknown
+  };
+  // Nothing if the agent agrees with its files. An earlier failure whose cause has gone is a note.
+  std::optional<api::Dns::Check> Examine(const Present& present) const;
 
  private:
   Error reload_error_;

@@ -9,7 +9,9 @@
 #include <filesystem>
 
 #include "src/api/http/listen.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
+#include "src/member/keys/key_settings.h"
 #include "src/runtime/host_addresses.h"
 #include "src/runtime/sockaddr.h"
 #include "src/store/disk/data_folder.h"
@@ -78,6 +80,17 @@ absl::Status CheckNewPaths(const Settings& wanted, const PathsInUse& running) {
     return absl::OkStatus();
   }
   return api::UnixListener::CheckGroup(wanted.socket_path, wanted.socket_group);
+}
+
+absl::Status CheckKeepsEncryption(const member::KeySettings& wanted) {
+  // With either setting, a start does not infer the mode from the existence of the file.
+  if (wanted.encryption || !wanted.is_default_file) return absl::OkStatus();
+  MUSTER_ASSIGN_OR_RETURN(const member::StartKeys keys, member::ReadKeys(wanted));
+  if (!keys.ring.empty()) return absl::OkStatus();
+  return Error(errors::kNoSuchFile,
+               "there is no file " + wanted.file + ", so a restart would turn encryption off",
+               "restore the key file from a backup or another member; to run without encryption, "
+               "set 'encryption' to 'off'");
 }
 
 absl::Status TryNewListeners(const Settings& wanted, const Settings& running,

@@ -21,6 +21,10 @@ struct PathsInUse {
 // Checks a changed data directory, API socket or socket group. Writes nothing. Waits for the disk.
 absl::Status CheckNewPaths(const Settings& wanted, const PathsInUse& running);
 
+// For an agent that uses encryption: fails if its next start would have no key, unless the
+// settings turn encryption off explicitly. Waits for the disk.
+absl::Status CheckKeepsEncryption(const member::KeySettings& wanted);
+
 // The ports that the agent has bound. 0: none.
 struct PortsInUse {
   uint16_t gossip = 0;

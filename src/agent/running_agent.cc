@@ -19,7 +19,6 @@
 #include "src/agent/datastore/sealed_store.h"
 #include "src/agent/events/event_ids.h"
 #include "src/agent/restart_checks.h"
-#include "src/agent/start/config_warnings.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
@@ -78,24 +77,24 @@ struct NextStart {
   absl::Status paths;
 };
 
-NextStart ReadNextStart(const Config& config, const PathsInUse& running) {
-  const absl::StatusOr<Config> fresh = config.reload ? config.reload() : config;
+// `keys` is set if the agent uses encryption.
+NextStart ReadNextStart(const Config& config, const PathsInUse& running,
+                        std::optional<member::KeySettings> keys) {
+  NextStart next;
   // The installed program has accepted the file. It may know options that this one does not.
-  if (!fresh.ok()) return {};
-  const CheckedSettings checked = CheckSettings(*fresh, member::ReadHostFacts());
-  return {checked.settings,
-          checked.problems.empty() ? CheckNewPaths(checked.settings, running) : absl::OkStatus()};
+  if (const absl::StatusOr<Config> fresh = config.reload ? config.reload() : config; fresh.ok()) {
+    const CheckedSettings checked = CheckSettings(*fresh, member::ReadHostFacts());
+    next.settings = checked.settings;
+    if (checked.problems.empty()) {
+      next.paths = CheckNewPaths(checked.settings, running);
+      if (keys) keys = checked.settings.keys;
+    }
+  }
+  if (keys) next.paths.Update(CheckKeepsEncryption(*keys));
+  return next;
 }
 
 }  // namespace
-
-// The files of the settings, as they are now.
-struct RunningAgent::Reread {
-  absl::StatusOr<api::HttpAccess> access;
-  absl::StatusOr<Settings> settings;  // only with a config file
-  std::vector<std::string> warnings;
-  bool has_new_config = false;  // the agent has no config file, but a restart would find one
-};
 
 RunningAgent::RunningAgent(const Config& config, Settings settings, member::StartKeys keys,
                            api::HttpAccess access, const Handover& handover)
@@ -259,6 +258,7 @@ void RunningAgent::StartBackend(TimePoint started) {
 absl::Status RunningAgent::StartPresence() {
   const absl::StatusOr<store::DatastoreUrl> url = FindDatastore(settings_);
   if (!url.ok()) return url.status();
+  first_datastore_ = *url;
   PresenceKeeper::Options options;
   options.driver = &member_.driver();
   options.kind = url->kind;
@@ -307,14 +307,7 @@ absl::Status RunningAgent::StartServer() {
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
   options.on_end_request = [this](int process) { handlers_->NoteRequest(process); };
   options.on_restart = std::bind_front(&RunningAgent::Restart, this);
-  options.on_examine = [this](api::Dns::Examined done) {
-    handlers_->Examine([this, done = std::move(done)](std::vector<api::Dns::Check> checks) {
-      for (const api::Dns::Check& check : member_.services().Examine()) checks.push_back(check);
-      if (const auto check = binding_->Examine()) checks.push_back(*check);
-      if (const auto check = reloads_.Examine()) checks.push_back(*check);
-      done(checks);
-    });
-  };
+  options.on_examine = std::bind_front(&RunningAgent::Examine, this);
   options.taken_over = {handover_.api, handover_.http, handover_.api_read};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
   if (!server.ok() && !member_.identity().saved.ok() && !spare.empty()) {
@@ -397,52 +390,31 @@ void RunningAgent::Leave(int signal) {
 
 void RunningAgent::Reload(api::Reloaded done) {
   ReopenLog(settings_.log_file);
-  const bool has_default_config =
-      settings_.data_dir == member::ServiceBases()[0] && !settings_.advertise.is_loopback();
-  disk_.Ask(
-      [http = settings_.http, reload = config_.reload, has_default_config] {
-        Reread files;
-        files.access = ReadHttpAccess(http);
-        if (!reload) {
-          files.has_new_config = has_default_config && access(kServiceConfigFile, F_OK) == 0;
-          return files;
-        }
-        const absl::StatusOr<Config> fresh = reload();
-        files.settings =
-            fresh.ok() ? ResolveSettings(*fresh, member::ReadHostFacts()) : fresh.status();
-        if (!files.settings.ok()) return files;
-        Handlers::ChooseShownPaths(&files.settings->handlers);
-        files.warnings = fresh->warnings;
-        for (const auto& more : {FindIneffectiveSettings(*fresh, *files.settings),
-                                 WarnOfBrokenPrograms(FindBrokenPrograms(*fresh))}) {
-          files.warnings.insert(files.warnings.end(), more.begin(), more.end());
-        }
-        return files;
-      },
-      [this, done = std::move(done)](const Error& unread, Reread files) {
-        if (!unread.ok()) {
-          const absl::Status failure = unread.At("cannot read the configuration files");
-          files = {failure, failure, {}};
-        }
-        TakeFiles(files, done);
-      });
+  disk_.Ask([config = config_, running = settings_,
+             datastore = first_datastore_] { return ReadCurrentFiles(config, running, datastore); },
+            [this, done = std::move(done)](const Error& unread, CurrentFiles files) {
+              if (!unread.ok()) {
+                const absl::Status failure = unread.At("cannot read the configuration files");
+                files.access = failure;
+                files.settings = failure;
+              }
+              TakeFiles(files, done);
+            });
 }
 
-void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
+void RunningAgent::TakeFiles(const CurrentFiles& files, api::Reloaded done) {
   const absl::Status access = http_access_.Take(files.access);
   if (access.ok() && server_ != nullptr) server_->SetAccess(http_access_.access());
   absl::StatusOr<api::ReloadResult> fixed = TakeConfig(files);
+  if (access.ok()) access_hash_ = files.access_hash;
+  if (!settings_.datastore_file.empty()) presence_->RefreshSoon();
+  if (fixed.ok() && !files.datastore.ok()) fixed = files.datastore;
   if (!fixed.ok())
     LOG(ERROR) << runtime::DetailLine("reload.failed", ToStd(fixed.status().message()));
-  member_.own_keys().Reload([this, access, fixed = std::move(fixed),
+  member_.own_keys().Reload([this, access, files, fixed = std::move(fixed),
                              done = std::move(done)](const absl::Status& keys) mutable {
     if (fixed.ok()) {
-      // Without the setting, the first key turns encryption on, but only at a start.
-      const api::EncryptionState state = member_.own_keys().state();
-      if (!settings_.keys.encryption && state.mode == "off" && state.keys > 0 &&
-          std::ranges::count(fixed->needs_restart, "encryption") == 0) {
-        fixed->needs_restart.emplace_back("encryption");
-      }
+      fixed->needs_restart = PendingChanges(files);
       reloads_.NotePending(fixed->needs_restart);
     }
     reloads_.NoteReload(access.ok() ? fixed.status() : access);
@@ -456,13 +428,24 @@ void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
   });
 }
 
-absl::StatusOr<api::ReloadResult> RunningAgent::TakeConfig(const Reread& files) {
+std::vector<std::string> RunningAgent::PendingChanges(const CurrentFiles& files) {
+  std::vector<std::string> names;
+  if (files.settings.ok()) names = FixedDifferences(settings_, *files.settings);
+  if (files.has_new_config) names.emplace_back("config");
+  if (files.datastore_needs_restart) names.emplace_back("datastore-file");
+  // Without the setting, the first key turns encryption on, but only at a start.
+  if (!settings_.keys.encryption && !is_encrypting() && !member_.own_keys().ring().empty() &&
+      std::ranges::count(names, "encryption") == 0) {
+    names.emplace_back("encryption");
+  }
+  return names;
+}
+
+absl::StatusOr<api::ReloadResult> RunningAgent::TakeConfig(const CurrentFiles& files) {
   if (!config_.reload) {
     LOG(INFO) << runtime::DetailLine(
         "reload", "the tags and log level were not reloaded, because the agent has no config file");
-    api::ReloadResult result;
-    if (files.has_new_config) result.needs_restart = {"config"};
-    return result;
+    return api::ReloadResult();
   }
   const absl::StatusOr<Settings>& wanted = files.settings;
   MUSTER_RETURN_IF_ERROR(wanted.status());
@@ -478,7 +461,8 @@ absl::StatusOr<api::ReloadResult> RunningAgent::TakeConfig(const Reread& files) 
   report.warnings.insert(report.warnings.begin(), files.warnings.begin(), files.warnings.end());
   settings_.tags = wanted->tags;
   settings_.log_level = wanted->log_level;
-  std::vector<std::string> fixed = FixedDifferences(settings_, *wanted);
+  applied_ = files.config;
+  std::vector<std::string> fixed = PendingChanges(files);
   LOG(INFO) << "event=reload taken=tags,log-level,service,handler needs_restart="
             << (fixed.empty() ? "none" : absl::StrJoin(fixed, ","));
   SetLogLevel(wanted->log_level);
@@ -509,33 +493,33 @@ void RunningAgent::Restart(const api::RestartOrder& order, const api::ProgramTri
 }
 
 void RunningAgent::TryProgram(Lifecycle::Tried done) {
-  const auto tried = [this, done = std::move(done)](const absl::StatusOr<std::string>& version) {
-    reloads_.NoteRestart(version.status());
-    done(version);
-  };
+  CheckNextStart(&trial_, [this, done = std::move(done)](const auto& version, const auto& wanted) {
+    next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
+    absl::Status usable = version.status();
+    if (usable.ok() && cluster_data_ != api::ClusterData::kInfer) {
+      usable = CheckClusterData(*version, wanted.has_value());
+    }
+    reloads_.NoteRestart(usable);
+    done(usable.ok() ? version : usable);
+  });
+}
+
+void RunningAgent::CheckNextStart(Trial* trial, const StartChecked& done) {
   absl::StatusOr<Program> program = Program::OfThisProcess();
-  if (!program.ok()) return tried(program.status());
+  if (!program.ok()) return done(program.status(), std::nullopt);
   program_ = *std::move(program);
-  trial_.Start(&loop_, program_, [this, tried](const auto& version) {
-    if (!version.ok()) return tried(version);
+  trial->Start(&loop_, program_, [this, done](const auto& version) {
+    if (!version.ok()) return done(version, std::nullopt);
     const PathsInUse paths = {settings_.data_dir, member_.identity().folder.lock_fd(),
                               settings_.socket_path, settings_.socket_group};
-    disk_.Ask([config = config_, paths] { return ReadNextStart(config, paths); },
-              [this, tried, version](const Error& unread, const NextStart& next) {
-                if (!unread.ok()) {
-                  return tried(unread.At("cannot read the configuration files")
-                                   .WithKind(errors::Kind::kFailedPrecondition));
-                }
-                if (!next.paths.ok()) {
-                  return tried(Error::Of(next.paths).WithKind(errors::Kind::kFailedPrecondition));
-                }
-                const std::optional<Settings>& wanted = next.settings;
-                next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
-                absl::Status usable = wanted ? TryNewAddresses(*wanted) : absl::OkStatus();
-                if (cluster_data_ != api::ClusterData::kInfer) {
-                  usable.Update(CheckClusterData(*version, wanted.has_value()));
-                }
-                tried(usable.ok() ? version : usable);
+    const auto keys = is_encrypting() ? std::optional(settings_.keys) : std::nullopt;
+    disk_.Ask([config = config_, paths, keys] { return ReadNextStart(config, paths, keys); },
+              [this, done, version](const Error& unread, const NextStart& next) {
+                Error error = unread.ok() ? Error::Of(next.paths)
+                                          : unread.At("cannot read the configuration files");
+                if (error.ok() && next.settings) error = Error::Of(TryNewAddresses(*next.settings));
+                if (error.ok()) return done(version, next.settings);
+                done(error.WithKind(errors::Kind::kFailedPrecondition), next.settings);
               });
   });
 }
@@ -553,7 +537,7 @@ absl::Status RunningAgent::TryNewAddresses(const Settings& wanted) {
                                        member_.identity().record.peers)
                      .status());
   }
-  return Error::Of(tried).WithKind(errors::Kind::kFailedPrecondition);
+  return tried;
 }
 
 void RunningAgent::SaveIdentity(std::function<void(const absl::Status&)> saved) {
@@ -650,6 +634,8 @@ void RunningAgent::BeginStop(bool was_leaving) {
   join_limit_.Close();
   if (binding_ != nullptr) binding_->Close();
   trial_.Cancel();
+  retrial_.Cancel();
+  examiners_.clear();
   disk_.Close();
 }
 

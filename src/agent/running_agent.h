@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "src/agent/common/config.h"
+#include "src/agent/current_files.h"
 #include "src/agent/datastore/presence_keeper.h"
 #include "src/agent/dns/dns_keeper.h"
 #include "src/agent/events/cluster_binding.h"
@@ -68,9 +69,21 @@ class RunningAgent : private Lifecycle::Steps {
   void HandleSignal(int signal, pid_t sender);
   void Restart(const api::RestartOrder& order, const api::ProgramTried& tried);
   void Reload(api::Reloaded done);
-  struct Reread;
-  void TakeFiles(const Reread& files, api::Reloaded done);
-  absl::StatusOr<api::ReloadResult> TakeConfig(const Reread& files);
+  void TakeFiles(const CurrentFiles& files, api::Reloaded done);
+  absl::StatusOr<api::ReloadResult> TakeConfig(const CurrentFiles& files);
+  // The names of the changed settings that require a restart.
+  std::vector<std::string> PendingChanges(const CurrentFiles& files);
+  // Runs the checks of a restart. `wanted` is unset if this program cannot read the new settings.
+  using StartChecked = std::function<void(const absl::StatusOr<std::string>& version,
+                                          const std::optional<Settings>& wanted)>;
+  void CheckNextStart(Trial* trial, const StartChecked& done);
+  bool is_encrypting() { return member_.own_keys().state().mode != "off"; }
+
+  // ---- file_examination.cc ----
+  struct ExaminedFiles;
+  void Examine(api::Dns::Examined done);
+  void ExamineFiles();
+  ReloadRecord::Present CompareFiles(const ExaminedFiles& files);
 
   // ---- Lifecycle::Steps ----
   void TryProgram(Lifecycle::Tried done) override;
@@ -118,6 +131,12 @@ class RunningAgent : private Lifecycle::Steps {
   member::Member member_;
   HttpAccessKeeper http_access_;
   ReloadRecord reloads_;
+  Config applied_ = config_;  // by the start or the last reload
+  size_t access_hash_ = HashAccessFiles(settings_.http);
+  store::DatastoreUrl first_datastore_;
+  // Concurrent requests of `muster doctor` share one examination of the files.
+  std::vector<std::function<void(const ReloadRecord::Present&)>> examiners_;
+  Trial retrial_;  // shows whether a rejected restart would still fail
   std::unique_ptr<EventKeeper> events_;
   std::unique_ptr<ClusterBinding> binding_;
   std::unique_ptr<HistoryKeeper> history_;

@@ -147,7 +147,7 @@ class ConfigReportsTest(RackTest):
                           ("never runs", "cannot run", "(1 omitted)", " is not read")],
                          [100, 100, 2, 1000])
 
-    def test_a_failed_reload_is_shown_until_one_succeeds(self):
+    def test_a_failed_reload_is_shown_while_its_cause_lasts(self):
         tokens = write(f"{self.rack.folder}/tokens", f"read {'a1' * 16}\n", 0o600)
         keys = write(f"{self.rack.folder}/keys", self.host.run("keygen -q")[1], 0o600)
         self.host.flags += ["--http=127.0.0.1:80", f"--http-tokens={tokens}", f"--key-file={keys}"]
@@ -161,6 +161,7 @@ class ConfigReportsTest(RackTest):
                 self.host.says("doctor", 3, str(path), "muster reload", " 1 problem")
                 write(path, good, 0o600)
                 self.assertEqual(self.gauges(), [1, 0, 0])
+                self.host.says("doctor", 0)
                 apply()
                 self.host.says("doctor", 0)
                 self.assertEqual(self.gauges(), [0, 0, 0])
@@ -181,3 +182,58 @@ class ConfigReportsTest(RackTest):
         step(changed, "reload", 0, [0, 0, 0])
         write(f"{self.host.data}/keys", self.host.run("keygen -q")[1], 0o600)
         step(changed, "reload", 0, [0, 0, 1], "require 'muster restart': encryption")
+
+    def test_a_rejected_restart_is_a_note_once_its_cause_has_gone(self):
+        self.host.start()
+        write(self.config, 'http = "10.99.0.1:7980"')
+        self.host.says("restart", 1)
+        self.host.says("doctor", 3, "the last restart failed")
+        self.host.sh("ip addr add 10.99.0.1/32 dev lo")
+        self.host.says("doctor", 0, "note: the last restart was rejected")
+
+    def test_a_restart_without_the_key_file_requires_encryption_off(self):
+        os.makedirs(self.host.data, exist_ok=True)
+        keys = write(f"{self.host.data}/keys", self.host.run("keygen -q")[1], 0o600)
+        self.host.start()
+        os.remove(keys)
+        self.host.says("doctor", 3, f"there is no file {keys}")
+        self.assertRegex(self.host.muster("restart"), "^1 .*would turn encryption off")
+        self.host.says("status", 0, "Encryption on")
+        write(self.config, 'encryption = "off"')
+        self.host.succeeds("restart")
+        self.host.says("status", 0, "Encryption off")
+
+    def test_doctor_names_each_edit_that_awaits_a_reload(self):
+        tokens = write(f"{self.rack.folder}/tokens", f"read {'a1' * 16}\n", 0o600)
+        keys = write(f"{self.rack.folder}/keys", self.host.run("keygen -q")[1], 0o600)
+        self.host.flags += ["--http=127.0.0.1:80", f"--http-tokens={tokens}", f"--key-file={keys}"]
+        self.host.start()
+        for path, text, name in ((tokens, f"read {'b2' * 16}\n", "the tokens"),
+                                 (keys, self.host.run("keygen -q")[1], "the key file"),
+                                 (self.config, 'tags = { a = "b" }', "tags"),
+                                 (self.folder / "a.toml", handlers(""), "[[handler]]")):
+            write(path, text, 0o600)
+            self.host.says("doctor", 0, f"require 'muster reload': {name}")
+            self.host.succeeds("reload")
+            self.assertNotIn("these changes", self.host.says("doctor", 0))
+
+    def test_a_changed_datastore_file_is_applied_or_reported(self):
+        top = self.rack.folder
+        os.symlink("/usr/bin/redis-check-rdb", f"{top}/redis-server")
+        for port in "7001", "7002":
+            self.host.spawn(f"{top}/redis-server", "--save", "", "--port", port)
+        url = write(f"{top}/url", "redis://127.0.0.1:7001", 0o600)
+        write(self.config, f'datastore-file = "{url}"')
+        self.host.start()
+        self.host.says("presence list", 0, self.host.ip)
+        write(url, "redis://127.0.0.1:7002", 0o600)
+        self.host.says("presence list", 0, self.host.ip)
+        self.host.says("status", 0, ":7002")
+        for text in "none", f"sqlite:{top}/a.db", f"sqlite:{top}/b.db":
+            write(url, text, 0o600)
+            self.assertIn("require 'muster restart': datastore-file", self.host.muster("doctor"))
+            self.host.says("reload", 0, "'datastore-file' requires 'muster restart'")
+            self.host.succeeds("restart")
+        os.remove(url)
+        self.host.says("doctor", 3, url)
+        self.host.says("reload", 1, url)

@@ -53,6 +53,8 @@ class OwnKeys final : public model::Encryption {
           Clock clock = runtime::MonotonicNow);
 
   const seal::KeyRing& ring() const { return ring_; }
+  // Call it if the key file that a reload has rejected contains the keys in use again.
+  void ClearError() { error_ = {}; }
   seal::Encryption encryption() const { return encryption_; }
   // `host` must outlive the driver that gets the result.
   seal::Credentials Provide(const seal::HostKey* host);
