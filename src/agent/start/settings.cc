@@ -203,12 +203,6 @@ absl::Status CheckHttpCompany(const Config& config) {
                               "only one of them is given", "give both, or neither for plain HTTP")
         .WithSetting("--tls-cert");
   }
-  if (config.http_read == "token" && config.http_tokens.empty()) {
-    return member::UsageError("--http-read token needs --http-tokens",
-                              "without tokens, no client could read from the API",
-                              "add --http-tokens FILE")
-        .WithSetting("--http-read");
-  }
   return absl::OkStatus();
 }
 
