@@ -8,6 +8,7 @@
 #include "src/base/status_macros.h"
 #include "src/base/version.h"
 #include "src/member/standing/state.h"
+#include "src/runtime/join_remedy.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/stand_in.h"
 
@@ -155,6 +156,10 @@ standing::Facts Member::facts() const {
   standing::Facts facts = standing::FactsOf(driver_->node(), driver_->now());
   facts.address_fault = address_->fault();
   facts.never_had_address = address_->never_had_address();
+  if (facts.own.refused_as.is_set() && !facts.never_had_address) {
+    facts.address_remedy =
+        runtime::RemedyForOwnAddresses({driver_->bound(), facts.address}, facts.own.refused_as);
+  }
   if (facts.join == core::JoinState::kAlone) facts.join = driver_->join_state();
   facts.dials_seeds = facts.join == core::JoinState::kJoining && has_seeds();
   facts.was_member = driver_->was_member();

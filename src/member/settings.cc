@@ -4,11 +4,11 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/error.h"
 #include "src/base/secret_text.h"
@@ -17,6 +17,7 @@
 #include "src/base/version.h"
 #include "src/member/address/address_choice.h"
 #include "src/member/common/start_failure.h"
+#include "src/runtime/join_remedy.h"
 #include "src/runtime/peer_target.h"
 #include "src/wire/codec.h"
 #include "src/wire/limits.h"
@@ -31,11 +32,55 @@ constexpr size_t kInterfaceBytesMax = 15;
 // They all run at once, and each may print 1 MiB.
 constexpr size_t kJoinCommandsMax = 256;
 
-absl::StatusOr<Address> ParseAddress(const char* flag, const std::string& value,
-                                     uint16_t default_port) {
-  const absl::StatusOr<Address> address = Address::Parse(value, default_port);
-  if (address.ok()) return *address;
-  return BadSetting(flag, value, address.status(), "write IP or IP:PORT");
+// Unset if `interface` has no address that can be advertised. An empty name means any interface.
+Address UsableAddress(const HostFacts& host, const std::string& interface) {
+  const auto choice = ChooseAddress(host, {AddressRule::Versions::kByPeers, interface}, {});
+  return choice.ok() ? choice->own.address : Address();
+}
+
+// The address to suggest for a rejected value such as ":7950", "eth0:7950" or "10.0.0.1/24".
+// `fallback` supplies the IP or port that the value lacks.
+Address SuggestAddress(std::string text, const HostFacts& host, const Address& fallback) {
+  if (const size_t scheme = text.find("://"); scheme != text.npos) text.erase(0, scheme + 3);
+  text = text.substr(0, text.find('/'));
+  if (const auto parsed = Address::Parse(text, fallback.port()); parsed.ok()) {
+    const bool is_usable = !parsed->is_unspecified() && !parsed->is_link_local();
+    return is_usable ? *parsed : fallback.WithPort(parsed->port());
+  }
+  const size_t colon = text.rfind(':');
+  const auto local = Address::Parse("127.0.0.1:" + text.substr(colon == text.npos ? 0 : colon + 1));
+  const std::string name = text.substr(0, colon);
+  Address ip = name.empty() ? Address() : UsableAddress(host, name);
+  if (name == "localhost" || name == "lo") ip = *Address::Parse("127.0.0.1");
+  return (ip.is_set() ? ip : fallback).WithPort(local.ok() ? local->port() : fallback.port());
+}
+
+Address AllInterfacesFor(const Address& own) {
+  return own.is_set() && !own.is_v4() ? Address::V6({}, kDefaultPort)
+                                      : Address::V4(0, kDefaultPort);
+}
+
+// `bind` is unset without --bind.
+std::string AdvertiseRemedy(const std::string& given, const HostFacts& host, const Address& bind) {
+  const uint16_t port = bind.is_set() ? bind.port() : kDefaultPort;
+  const Address own = bind.is_unspecified() ? UsableAddress(host, "") : bind;
+  const Address example = SuggestAddress(given, host, own.WithPort(port));
+  std::string remedy = "write the IP address at which other hosts can reach this host";
+  if (!example.is_unspecified()) {
+    remedy += ", as in --advertise " + example.IpToString();
+    // A port in --advertise does not change the port on which the agent listens.
+    if (example.port() != port) {
+      const bool is_specific = example.is_loopback() || !bind.is_unspecified();
+      const Address ip = is_specific ? example : AllInterfacesFor(example);
+      remedy += " " + runtime::BindFlag(ip.WithPort(example.port()));
+    }
+  }
+  if (!bind.is_unspecified()) return remedy;
+  const char* separator = "; or specify an interface: ";
+  for (const std::string& name : host.interfaces) {
+    if (UsableAddress(host, name).is_set()) remedy += std::exchange(separator, ", ") + name;
+  }
+  return remedy;
 }
 
 // Whether the text is meant as an interface, such as "wg0" or "eth0.100", and not as a host name or
@@ -74,18 +119,13 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
     ChooseAdvertise(config, host, port, settings);
     return absl::OkStatus();
   }
-  const absl::StatusOr<Address> advertise = ParseAddress("--advertise", given, port);
-  if (!advertise.ok()) {
-    const std::string names = absl::StrJoin(host.interfaces, ", ");
-    Error error = Error::Of(advertise.status());
-    if (!names.empty()) error.remedy += "; or specify an interface: " + names;
-    return error;
-  }
-  if (advertise->is_unspecified() || advertise->is_link_local()) {
+  const absl::StatusOr<Address> advertise = Address::Parse(given, port);
+  if (!advertise.ok() || advertise->is_unspecified() || advertise->is_link_local()) {
     return BadSetting("--advertise", given,
-                      advertise->is_link_local() ? "link-local addresses are not supported"
-                                                 : "other hosts cannot reach this address",
-                      "use a routable address at which other hosts can reach this host");
+                      !advertise.ok()              ? Error::Of(advertise.status()).fact
+                      : advertise->is_link_local() ? "link-local addresses are not supported"
+                                                   : "other hosts cannot reach this address",
+                      AdvertiseRemedy(given, host, has_bind ? settings->bind : Address()));
   }
   settings->advertise = *advertise;
   return absl::OkStatus();
@@ -95,18 +135,20 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
 // default for --advertise, unless it means all interfaces.
 absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Settings* settings) {
   if (!config.bind.empty()) {
-    MUSTER_ASSIGN_OR_RETURN(settings->bind, ParseAddress("--bind", config.bind, kDefaultPort));
+    const absl::StatusOr<Address> bind = Address::Parse(config.bind);
+    if (!bind.ok()) {
+      const Address all = AllInterfacesFor(UsableAddress(host, ""));
+      return BadSetting("--bind", config.bind, Error::Of(bind.status()).fact,
+                        "write IP or IP:PORT, as in " +
+                            runtime::BindFlag(SuggestAddress(config.bind, host, all)));
+    }
+    settings->bind = *bind;
   }
   MUSTER_RETURN_IF_ERROR(ResolveAdvertise(config, host, settings));
   if (config.bind.empty()) {
     settings->adds_ipv6 = !settings->advertise.is_loopback();
-    if (settings->advertise.is_loopback()) {
-      settings->bind = settings->advertise;
-    } else if (settings->advertise.is_set() && !settings->advertise.is_v4()) {
-      settings->bind = Address::V6({}, kDefaultPort);
-    } else {
-      settings->bind = Address::V4(0, kDefaultPort);
-    }
+    settings->bind =
+        settings->adds_ipv6 ? AllInterfacesFor(settings->advertise) : settings->advertise;
   }
   if (!settings->no_address.ok()) return absl::OkStatus();
   if (!settings->advertise.is_set()) settings->advertise = settings->bind;
@@ -121,6 +163,17 @@ absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Setti
                                            ": UDP and TCP must be forwarded between them"));
   }
   return absl::OkStatus();
+}
+
+std::string JoinRemedy(const std::string& given) {
+  const runtime::PrintedPeers list = runtime::PrintedPeers::Read(
+      absl::StrReplaceAll(given, {{",", "\n"}, {";", "\n"}, {" ", "\n"}}));
+  if (!list.problem.ok() || list.peers.size() < 2) {
+    return "write a peer's IP, IP:PORT, NAME or NAME:PORT; an agent also takes exec:COMMAND";
+  }
+  std::string remedy = "give each peer separately, as in";
+  for (const runtime::PeerTarget& peer : list.peers) remedy += " --join " + peer.text;
+  return remedy + "; in a config file, write a list of strings";
 }
 
 absl::Status ResolveNames(const Config& config, const HostFacts& host, Settings* settings) {
@@ -292,8 +345,7 @@ absl::Status ResolveJoin(const Config& config, Settings* settings) {
       const std::string shown = WithoutSecrets(peer);
       return BadSetting("--join", shown,
                         absl::StrReplaceAll(Error::Of(target.status()).fact, {{peer, shown}}),
-                        "write a peer's IP, IP:PORT, NAME or NAME:PORT; an agent also takes"
-                        " exec:COMMAND");
+                        JoinRemedy(shown));
     }
     settings->seeds.push_back(peer);
   }

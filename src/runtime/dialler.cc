@@ -266,6 +266,7 @@ void Dialler::Explain(core::Event* event) {
   const Address& advertised = node_->identity().attributes.address;
   Error error = of_sockets.ok() ? WithJoinRemedy(*event->error, peer, advertised)
                                 : of_sockets.At(peer.ToString());
+  error = WithSettingsRemedy(std::move(error), peer, {sockets_.bound(), advertised});
   if (error.Is(errors::kOwnAddress) && peer == advertised && !sockets_.ListensAt(peer)) {
     error.fact += " according to --advertise, but it listens on " + sockets_.bound().ToString();
     error.remedy =

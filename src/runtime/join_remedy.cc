@@ -25,10 +25,6 @@ std::string RemedyIfRefused(const Address& peer) {
 }
 
 std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
-  if (own.is_loopback() && !peer.is_loopback()) {
-    return "this agent uses " + own.IpToString() +
-           ", which cannot reach other hosts: start it without --bind and --advertise";
-  }
   if (own.is_v4() != peer.is_v4() && !SourceTowards(peer).is_set()) {
     return absl::StrCat("this host has no route for IPv", peer.is_v4() ? 4 : 6,
                         ": add one, or join a peer that has an IPv", peer.is_v4() ? 6 : 4,
@@ -39,7 +35,58 @@ std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
       peer.port(), ", and that this host has a route: ip route get ", peer.IpToString());
 }
 
+// Empty unless --bind or --advertise accounts for the error.
+std::string RemedyInSettings(const Error& error, const Address& peer, const OwnAddresses& own) {
+  const bool is_rejected = error.Is(errors::kNotReachable);
+  const bool cannot_leave_host =
+      own.bound.is_loopback() && !peer.is_loopback() &&
+      (error.Is(errors::kPeerUnreachable) || error.Is(errors::kOtherIpVersion) ||
+       error.Is(errors::kPeerSilent));
+  if (is_rejected && !own.advertised.is_loopback() && !HostHas(own.advertised)) {
+    return absl::StrCat("this host does not have the address ", own.advertised.IpToString(),
+                        ", so a NAT must forward ", own.advertised.ToString(), " to port ",
+                        own.bound.port(), " of this host; ", error.remedy);
+  }
+  return is_rejected || cannot_leave_host ? RemedyForOwnAddresses(own, peer) : "";
+}
+
 }  // namespace
+
+std::string RemedyForOwnAddresses(const OwnAddresses& own, const Address& peer) {
+  if (own.advertised.is_loopback() && !peer.is_loopback()) {
+    return "this agent uses " + own.advertised.IpToString() +
+           ", which cannot reach other hosts: start it without --bind and --advertise";
+  }
+  Address bind = own.advertised;
+  if (own.bound.is_unspecified()) {
+    bind = own.bound.WithPort(bind.port());
+  } else if (!bind.is_loopback() && !HostHas(bind)) {
+    bind = bind.is_v4() ? Address::V4(0, own.bound.port()) : Address::V6({}, own.bound.port());
+  }
+  if (bind == own.bound) return "";
+  return absl::StrCat("this agent advertises ", own.advertised.ToString(), ", but listens on ",
+                      own.bound.ToString(), ": start it with ", BindFlag(bind));
+}
+
+std::string BindFlag(const Address& address) {
+  const char* const quote = address.is_v4() ? "" : "'";
+  return absl::StrCat("--bind ", quote, address.ToString(), quote);
+}
+
+Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& own) {
+  if (const std::string remedy = RemedyInSettings(error, peer, own); !remedy.empty()) {
+    return error.WithRemedy(remedy).WithSetting("--advertise");
+  }
+  const bool found_no_agent = error.Is(errors::kPeerRefuses) || error.Is(errors::kPeerSilent) ||
+                              error.Is(errors::kPeerNotMuster) || error.Is(errors::kPeerHungUp);
+  const Address likely = peer.WithPort(own.bound.port());
+  // Agents on one host normally have different ports.
+  if (found_no_agent && likely != peer && !peer.is_loopback() && !HostHas(peer)) {
+    error.remedy = absl::StrCat("if the peer has the same gossip port as this agent, join ",
+                                likely.ToString(), "; otherwise, ", error.remedy);
+  }
+  return error;
+}
 
 Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own) {
   if (error.Is(errors::kPeerUnreachable)) {

@@ -136,6 +136,12 @@ absl::StatusOr<PeerTarget> PeerTarget::Parse(std::string_view text) {
     return Malformed(ShowCommand(text.substr(kCommandPrefix.size())),
                      "only --join and 'muster join' can run a command");
   }
+  if (text.find(',') != std::string_view::npos) {
+    return Malformed(text, "each peer must be a separate value, without commas");
+  }
+  if (text.find('/') != std::string_view::npos) {
+    return Malformed(text, "a URL or a network range is not allowed here");
+  }
   PeerTarget target;
   target.text = text;
   if (absl::StatusOr<Address> address = Address::Parse(text); address.ok()) {

@@ -71,6 +71,20 @@ class ReadinessTest(RackTest):
         second.says("status --check", 0)
         assert len(second.get("/v1/retained")["events"]) == 1
 
+    def test_a_mistyped_join_leaves_a_single_host_its_jobs(self):
+        host = self.start_with()
+        for flag, cause in ("--cluster=billing", "billing"), (self.key_flag("theirs"), "no key"):
+            host.get("/v1/join", "POST", f'{{"addresses": ["{self.start_with(flag).ip}"]}}')
+            host.says("status --check", 3, "its last join was rejected", cause)
+            host.says("owner job --settled 1ms", 0, host.name)
+
+    def test_no_owner_is_settled_without_the_datastore_or_the_key(self):
+        first = self.start_with(self.key_flag("theirs"))
+        host = self.start_with(self.key_flag("ours"), f"--join={first.ip}")
+        host.says("owner job --settled 1ms --timeout 1s", 4, "key")
+        host = self.start_with("--datastore=redis://127.0.0.1:1")
+        host.says("owner job --settled 1ms --timeout 1s", 4, "cannot read its datastore")
+
     def test_no_owner_is_settled_before_the_first_join(self):
         host = self.start_with("--join=10.22.0.99")
         for line in "owner job --settled 1ms", "wait --for agree":

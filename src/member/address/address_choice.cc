@@ -38,8 +38,8 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
                               "'"),
                  absl::StrCat("this host has ", absl::StrJoin(host.interfaces, ", "),
                               "; a host name is not allowed here"),
-                 "set --advertise to an IP or to one of these interfaces; if the interface is "
-                 "created later, wait until it is up")
+                 "set --advertise to an IP or to one of these interfaces, except lo; if the "
+                 "interface is created later, wait until it is up")
         .WithSetting("--advertise");
   }
   const std::string all =

@@ -71,6 +71,7 @@ struct Facts {
   bool has_company = false;  // another member is up, whether users see it or not
   core::Doubt address_fault;
   bool never_had_address = false;  // the advertised one; that is normal behind a NAT
+  std::string address_remedy;      // set if its own settings keep peers from reaching it
   core::Doubt silence;             // as core::Node::doubt
 
   core::JoinState join = core::JoinState::kAlone;

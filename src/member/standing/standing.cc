@@ -52,6 +52,8 @@ Finding NotReached(const Facts& facts) {
   }
   const std::string text =
       absl::StrCat(facts.self, " reaches other members, but they cannot reach it at ", address);
+  if (!facts.address_remedy.empty())
+    return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel, text, facts.address_remedy};
   if (seen.WithPort(0) == facts.address.WithPort(0))
     return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel, text, remedy};
   return {
@@ -114,11 +116,15 @@ std::optional<Finding> FindSeparation(const Facts& facts, State state) {
   }
   const Error& refusal = facts.command_refusal;
   if (facts.has_company || refusal.ok()) return std::nullopt;
-  return Finding{IsAboutKey(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
-                 absl::StrCat(facts.self,
-                              " has no peers, and its last join was rejected: ", refusal.Summary()),
-                 absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
-                              "join again, or run 'muster restart' to keep running without peers")};
+  Finding finding{
+      IsAboutKey(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
+      absl::StrCat(facts.self,
+                   " has no peers, and its last join was rejected: ", refusal.Summary()),
+      absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
+                   "join again, or run 'muster restart' to keep running without peers")};
+  // The command may have been mistyped, and the agent does not retry it.
+  finding.concerns_lists = false;
+  return finding;
 }
 
 // An address that the host never had is normal behind a NAT. So it is a possible cause only while
@@ -133,6 +139,12 @@ std::optional<Finding> FindCause(const Facts& facts, State state) {
     return Finding{Rank::kOwnAddress, kJoinedClaim, "cannot join", taken.Summary(), taken.remedy};
   }
   std::optional<Finding> cause = FindSeparation(facts, state);
+  // The join error has a setting if the member's own addresses account for it.
+  if (cause && cause->concerns_lists && cause->rank > Rank::kKey &&
+      !facts.join_error.setting.empty()) {
+    cause->remedy = facts.join_error.remedy;
+    return cause;
+  }
   const bool is_silent =
       facts.join_error.Is(errors::kPeerSilent) || facts.join_error.Is(errors::kPeerUnreachable);
   if (!cause || cause->rank == Rank::kKey || !facts.never_had_address || facts.has_met() ||
@@ -256,7 +268,8 @@ std::vector<bool> FindSymptoms(const std::vector<Rank>& problems) {
 }
 
 Consensus Standing::ConsensusWith(const core::Agreement& peers) const {
-  if (state <= State::kDegraded || std::ranges::any_of(findings, &Finding::is_fault) ||
+  const auto is_list_fault = [](const Finding& f) { return f.is_fault && f.concerns_lists; };
+  if (state <= State::kDegraded || std::ranges::any_of(findings, is_list_fault) ||
       peers.hears_nobody || std::ranges::any_of(peers.differing, &core::Differing::is_lasting)) {
     return Consensus::kNone;
   }

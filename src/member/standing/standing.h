@@ -49,7 +49,8 @@ struct Finding {
   std::string remedy;
   // Only "on probation", the notes and a differing peer are not. The API has other fields for them.
   bool is_fault = true;
-  bool is_symptom = false;  // an earlier finding explains it
+  bool is_symptom = false;     // an earlier finding explains it
+  bool concerns_lists = true;  // false: the fault does not prevent agreement
 };
 
 // Whether the peers agree with this member.

@@ -275,7 +275,7 @@ TEST(SettingsTest, ARefusalSaysWhy) {
   }
   ExpectRefusal("--http=10.0.0.5:8500 --tls-cert=/tls.pem", "must be used together");
   ExpectRefusal("--http=10.0.0.5:8500 --tls-key=/tls.pem", "must be used together");
-  ExpectRefusal("--http=10.0.0.5:8500 --http-read=token", "needs --http-tokens");
+  EXPECT_TRUE(ErrorOf("--http=10.0.0.5:8500 --http-read=token", Host()).ok());
   ExpectRefusal("--http=10.0.0.5:8500 --http-read=everybody", "'everybody'");
 }
 
@@ -366,8 +366,7 @@ TEST(SettingsTest, AnInterfaceCanBeAdvertised) {
                                   "eth0:7946", "sixteen-letters-"}) {
     const absl::Status error = ErrorOf("--advertise=" + wrong, host);
     EXPECT_TRUE(absl::IsInvalidArgument(error)) << wrong;
-    EXPECT_TRUE(std::string(error.message()).ends_with("or specify an interface: lo, eth0"))
-        << error;
+    EXPECT_TRUE(std::string(error.message()).ends_with("or specify an interface: eth0")) << error;
   }
 }
 
