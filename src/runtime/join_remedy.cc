@@ -80,8 +80,9 @@ Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& o
   const bool found_no_agent = error.Is(errors::kPeerRefuses) || error.Is(errors::kPeerSilent) ||
                               error.Is(errors::kPeerNotMuster) || error.Is(errors::kPeerHungUp);
   const Address likely = peer.WithPort(own.bound.port());
-  // Agents on one host normally have different ports.
-  if (found_no_agent && likely != peer && !peer.is_loopback() && !HostHas(peer)) {
+  // Agents on one host, or behind one NAT address, normally have different ports.
+  const bool shares_ip = peer.WithPort(0) == own.advertised.WithPort(0);
+  if (found_no_agent && likely != peer && !shares_ip && !peer.is_loopback() && !HostHas(peer)) {
     error.remedy = absl::StrCat("if the peer has the same gossip port as this agent, join ",
                                 likely.ToString(), "; otherwise, ", error.remedy);
   }

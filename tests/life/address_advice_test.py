@@ -80,3 +80,11 @@ class AddressAdviceTest(RackTest):
         second.start()
         second.says(f"join {first.ip}", 1, f"join {first.ip}:7950;")
         second.says(f"join {first.ip}:7950", 0)
+
+    def test_no_port_is_suggested_for_a_peer_behind_the_same_nat_address(self):
+        router = self.add("")
+        for port in 7946, 8000:
+            host = self.add(f"--bind=0.0.0.0:{port} --advertise={router.ip}:8000")
+            host.start()
+            output = host.says(f"join {router.ip}:8001", 1, "connection refused")
+            self.assertNotIn("same gossip port", output)
