@@ -90,7 +90,8 @@ absl::Status CheckKeepsEncryption(const member::KeySettings& wanted) {
   return Error(errors::kNoSuchFile,
                "there is no file " + wanted.file + ", so a restart would turn encryption off",
                "restore the key file from a backup or another member; to run without encryption, "
-               "set 'encryption' to 'off'");
+               "set 'encryption' to 'off' in the config file, or stop the agent and start it with "
+               "--encryption off");
 }
 
 absl::Status TryNewListeners(const Settings& wanted, const Settings& running,

@@ -198,6 +198,7 @@ class ConfigReportsTest(RackTest):
         os.remove(keys)
         self.host.says("doctor", 3, f"there is no file {keys}")
         self.assertRegex(self.host.muster("restart"), "^1 .*would turn encryption off")
+        self.host.says("restart", 1, "start it with --encryption off")
         self.host.says("status", 0, "Encryption on")
         write(self.config, 'encryption = "off"')
         self.host.succeeds("restart")
