@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
@@ -96,7 +97,9 @@ class Reaper {
     int result[2];  // a successful exec closes it; a failed one writes the errno
     if (child_signals_ < 0 || pipe2(result, O_CLOEXEC) != 0) return errno;
     if (const int error = lifeline_.Open(app_.stop_signal); error != 0) return error;
-    command_ = fork();
+    // fork() would run libuv's handler, which closes descriptor numbers that we have reused.
+    // _Fork() would not, but it requires glibc 2.34.
+    command_ = static_cast<pid_t>(syscall(SYS_clone, SIGCHLD, nullptr, nullptr, nullptr, nullptr));
     if (command_ < 0) return errno;
     if (command_ == 0) Execute(supervisor, result[1]);
     close(result[1]);
