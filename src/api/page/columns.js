@@ -90,7 +90,7 @@ export const instances = new Table('instances', 'status', [
   { title: 'Host', value: (row) => row.member.name,
     cell: (row, data) => memberLink(row.member, data) },
   status, field('Address'), since, field('Reason'),
-  { title: 'Weight', value: (row) => row.weight ?? 0 }, field('Zone'), tags]);
+  { title: 'Weight', value: (row) => row.weight ?? 1 }, field('Zone'), tags]);
 
 export const members = new Table('members', 'status', [
   field('Name', memberLink), status, field('Address'), since, field('Version'), tags]);
