@@ -334,6 +334,8 @@ void Finder::TakeService(EventAnswer event) {
   const std::string reason = event.reason.value_or("");
   // Its agent has started again. The result of the first health check follows.
   if (event.from == "down" && reason == model::kUnchecked) return;
+  const bool is_drained =
+      event.from == "draining" && !reason.starts_with(model::kApplicationFailed);
   if (event.type == "service.up") {
     Return(event);
   } else if (event.type == "service.draining") {
@@ -344,11 +346,12 @@ void Finder::TakeService(EventAnswer event) {
              reason == kMemberLeft) {
     // The member has an incident. An earlier failure of the instance lasts until it is up again.
     if (reason == kMemberLeft || !TroubleOf(*event.member).failure) EndTrouble(event);
-  } else if (event.from == "draining" || reason == kServiceRemoved || reason == "exit code 0" ||
+  } else if (is_drained || reason == kServiceRemoved || reason == "exit code 0" ||
              reason.starts_with(model::kApplicationStopped)) {
     EndTrouble(event);
     Add(event, "stopped", reason);
   } else {
+    if (event.from == "draining") EndTrouble(event);  // the outage does not include the drain
     Fail(event, "went down");
   }
 }

@@ -17,6 +17,11 @@ const char* WhyDown(const ServiceTable::Standing& standing) {
   return standing.state == wire::State::kFailed ? model::kMemberFailed : model::kMemberLeft;
 }
 
+bool IsBroken(const Service& service) {
+  return (service.listing != Listing::kExpires && service.reason != model::kUnchecked) ||
+         service.reason.starts_with(model::kApplicationFailed);
+}
+
 bool DiffersOnlyInListing(Service service, const Service& other) {
   service.listing = other.listing;
   return service == other;
@@ -176,8 +181,11 @@ void ServiceTable::Tell(const ServiceSet& before, const ServiceSet& after) {
   auto old = before.begin();
   const auto end_old = [&] {
     ++version_;
-    if (old->status != ServiceStatus::kDown) {
+    // Without an event, the incident of a broken instance would never end.
+    if (old->status != ServiceStatus::kDown ||
+        (IsBroken(*old) && hosts_.at(old->member).why_down == nullptr)) {
       Service gone = *old;
+      gone.listing = Listing::kExpires;
       gone.status = ServiceStatus::kDown;
       gone.reason = model::kServiceRemoved;
       hooks_.changed({gone, old->status});
