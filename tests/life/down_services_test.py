@@ -127,6 +127,33 @@ class DownServicesTest(RackTest):
         host.says("deregister web:8080", 0)
         until(lambda: reasons(late), {})
 
+    def test_a_failure_during_startup_stays_listed(self):
+        host, = self.rack.start(1)
+        run_until_told(host, "shop:1", 0)[1]()
+        run_until_told(host, "held:2", 0)
+        for service, program, code in (("shop:1", "false", 1), ("held:2", "false", 1),
+                                       ("done:3", "true", 0), ("typo:4", "/missing", 127)):
+            command = host.command(f"run --service {service} --check exec:false -- {program}")
+            assert host.spawn(*command).wait() == code
+        until(lambda: reasons(host), {"shop": "the application failed with exit code 1",
+                                      "typo": "the application failed to start"})
+        assert failing(host) == ["shop", "typo"]
+        assert "cannot start '/missing'" in host.log()
+
+    def test_a_crash_in_maintenance_is_an_incident_until_deregistration(self):
+        host, = self.rack.start(1)
+
+        def ongoing():
+            incidents = host.get("/v1/incidents")["incidents"]
+            return [each["ongoing"] for each in incidents if each["failure"] and each["services"]]
+
+        _, crash = run_until_told(host, "shop:1", 3)
+        host.says("maintenance shop:1", 0)
+        crash()
+        until(ongoing, [True])
+        host.says("deregister shop:1", 0)
+        until(ongoing, [False])
+
     def test_deregister_after_removes_only_broken_instances(self):
         host, = self.rack.start(1)
 

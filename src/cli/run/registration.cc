@@ -11,6 +11,7 @@
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/model/service_fields.h"
+#include "src/model/service_reasons.h"
 
 namespace muster::cli {
 namespace {
@@ -29,6 +30,13 @@ api::ServiceRequest RequestFor(const Plan& plan, const Registration::State& stat
   request.status = state.status;
   if (!state.reason.empty()) request.reason = state.reason;
   return request;
+}
+
+std::string RegistrationBody(const Plan& plan, const Registration::State& state) {
+  api::ServiceRequest request = RequestFor(plan, state);
+  request.tags = plan.tags;
+  api::ReadJson(model::WriteServiceFields(plan.attributes), &request);
+  return BodyOf(std::move(request));
 }
 
 }  // namespace
@@ -93,11 +101,8 @@ void Registration::Hold() {
   step_ = Step::kHolding;
   StartPatience();
   told_ = wanted_;
-  api::ServiceRequest request = RequestFor(*plan_, *wanted_);
-  request.tags = plan_->tags;
-  api::ReadJson(model::WriteServiceFields(plan_->attributes), &request);
   const std::string path = path_ + (plan_->ends_with_host ? "?hold=1&notices=1" : "?hold=1");
-  const std::string body = BodyOf(std::move(request));
+  const std::string body = RegistrationBody(*plan_, *wanted_);
   hold_ = client_->Send({.method = "PUT",
                          .path = path,
                          .body = body,
@@ -209,9 +214,26 @@ void Registration::StartPatience() {
 }
 
 void Registration::End(const std::string& reason) {
-  if (std::exchange(step_, Step::kEnded) == Step::kEnded) return;
-  retry_.Close();
+  const Step last = std::exchange(step_, Step::kEnded);
+  if (last == Step::kEnded) return;
   patience_.Close();
+  if (last == Step::kReady && reason.starts_with(model::kApplicationFailed)) {
+    // No health check has passed, so the instance is registered now, to make its failure visible.
+    const auto disconnect = [this] {
+      retry_.Close();
+      client_->Close();
+    };
+    // The client cannot be closed while it delivers a line.
+    const auto finish = [this, disconnect](const auto&) { retry_.Start(0, disconnect); };
+    retry_.Start(static_cast<uint64_t>(plan_->last_word_for.millis()), disconnect);
+    client_->Send({.method = "PUT",
+                   .path = path_ + "?hold=1",
+                   .body = RegistrationBody(*plan_, {"down", reason}),
+                   .on_line = finish,
+                   .done = finish});
+    return;
+  }
+  retry_.Close();
   if (!client_) return;
   if (!is_held_) return client_->Close();
   client_->Cancel(update_);

@@ -143,6 +143,7 @@ void Supervisor::Launch(const Result<Address>& host) {
   // Commands of checks must not get them.
   for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);
   if (error == 0) return;
+  registration_.End(std::string(model::kApplicationFailed) + "to start");
   const std::string& name = plan_.command[0];
   Fail({ExitCode::kError, WhyNotStarted(name, error).During("cannot start '" + name + "'")},
        error == ENOENT ? runtime::kProgramNotFound : runtime::kProgramNotRunnable);
