@@ -62,7 +62,7 @@ class RunningAgent : private Lifecycle::Steps {
   absl::Status StartPresence();
   absl::Status StartDns();
   absl::Status StartServer();
-  void StartJoinLimit();
+  void StartJoinLimit(bool is_extended = false);
 
   void OnEvent(const core::Event& event);
   void StopWithMessage(const core::Event& event, ExitCode exit_code);

@@ -43,9 +43,12 @@ absl::StatusOr<JoinRequest> ParseJoin(const std::string& body) {
 }
 
 JoinResult ResultOfJoin(const std::string& target, const Address& address, const Error& error) {
-  return {
-      address.is_set() ? address.ToString() : target,          error.ok(), error.Line(), target, {},
-      Problem::Of(address.is_set() ? error : error.At(target))};
+  return {address.is_set() ? address.ToString() : target,
+          error.ok(),
+          error.Line(),
+          target,
+          {},
+          Problem::Of(address.is_set() || error.Is(errors::kPeerBusy) ? error : error.At(target))};
 }
 
 // An attempt ends before kJoinFor, unless the look-up of a name has taken time, or the agent is

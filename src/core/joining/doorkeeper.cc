@@ -80,6 +80,7 @@ bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
   }
   if (visitors_.size() >= kMax) return refuse(wire::JoinVerdict::kRetry, HostId());
   Visitor visitor{stream, joiner, recalled_epoch};
+  visitor.since = turn_.now;
   if (held != nullptr) visitor.epoch_known = std::max<uint64_t>(held->incarnation.epoch(), 1);
   FindHolder(false, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
   return true;
@@ -152,9 +153,14 @@ void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer, bool is_po
   if (visitor->refusal == wire::JoinVerdict::kAddressTaken) return ProbeJoiner(*visitor);
   const MemberView* holder = view_.FindOther(visitor->holder);
   if (visitor->holder != visitor->joiner.id && holder != nullptr && !holder->is_tombstone()) {
-    // Only the failure detector can tell a pause from a crash.
-    if (holder->is_up() && !answer.answered && !is_port_closed) {
-      return Refuse(stream, wire::JoinVerdict::kRetry, visitor->holder);
+    // One probe cannot tell a pause from a crash. A node without responding peers delays its
+    // verdicts, but then the holder has been silent for the whole tolerance.
+    if (holder->is_up() && !answer.answered && !is_port_closed && !network_.is_deaf()) {
+      // The `muster join` of an older agent does not ask again, so it waits on its connection.
+      const bool may_wait = wire::LevelOf(*visitor->joiner.attributes) < wire::Level::kSeventh &&
+                            turn_.now - visitor->since < turn_.options.stream_budget * 7 / 8;
+      return may_wait ? ProbeHolder(*visitor)
+                      : Refuse(stream, wire::JoinVerdict::kRetry, visitor->holder);
     }
     claims_.State(view_.ClaimOn(*holder, wire::State::kLeft, wire::Reason::kReplaced));
   }

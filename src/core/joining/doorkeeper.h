@@ -38,6 +38,7 @@ class Doorkeeper : public Part {
     uint64_t epoch_known = 0;  // of the joiner, when it came
     HostId holder = {};
     wire::JoinVerdict refusal = wire::JoinVerdict::kNameTaken;  // if the holder answers
+    TimePoint since = {};
 
     // Whether the holder has answered, and is not the joiner's own run.
     bool IsRefusedBy(const ProbeAnswer& answer) const;

@@ -141,6 +141,7 @@ TEST(DoorkeeperTest, ASilentHolderKeepsItsNameUnlessItIsAwayOrLeaving) {
     DoorHarness h;
     h.Merge(Full(1, kFirst + 1, state));
     h.Join(Changed(kPlain, "m1", DoorHarness::AddressOf(kJoinerNumber)));
+    h.Pass(h.turn.options.stream_budget);
     h.EndProbe({});
     EXPECT_EQ(h.Answer().verdict, wire::IsUp(state) ? JoinVerdict::kRetry : JoinVerdict::kAccepted);
     EXPECT_EQ(h.StateOf(1), wire::IsUp(state) ? state : State::kLeft);
