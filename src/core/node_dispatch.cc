@@ -447,7 +447,8 @@ bool Node::Impl::OnJoin(StreamId stream) {
   const wire::StreamMessage& join = in_.frame;
   if (join.target.is_zero() || arrivals_.recall.Knows(join.target) ||
       arrivals_.recall.Knows(join.sender)) {
-    return arrivals_.door.OnJoin(stream, join, arrivals_.recall.EpochOf(join.sender));
+    return arrivals_.door.OnJoin(stream, join, arrivals_.recall.EpochOf(join.sender),
+                                 arrivals_.recall.IsNewHost(join.sender));
   }
   arrivals_.door.OnWrongHost(stream);
   return true;
@@ -580,6 +581,7 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   if (const std::optional<wire::Update> left = book_.Overrule(claim)) {
     return Merge(*left, {.sender = turn_.identity.id});
   }
+  const bool is_new_host = arrivals_.recall.IsNewHost(claim.id);
   Change change = view_.Merge(claim, source);
   if (change.evicted) Forget(change.evicted->id);
   if (!change.is_news()) return change.wants_attributes;
@@ -592,7 +594,7 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   network_.OnChange(change);
   book_.OnChange(change);
   arrivals_.recall.OnChange(change);
-  arrivals_.successors.OnChange(change);
+  arrivals_.successors.OnChange(change, is_new_host);
   sources_.OnChange(change);
   detours_.OnChange(change);
   guests_.OnMember(claim.id);

@@ -48,7 +48,7 @@ std::string RemedyWhenFull(size_t members) {
 }
 
 bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
-                        uint64_t recalled_epoch) {
+                        uint64_t recalled_epoch, bool is_new_host) {
   if (message.updates.size() != 1 || message.updates[0].id != message.sender ||
       !wire::CanJoin(message.updates[0].state) || !message.updates[0].attributes.has_value()) {
     return false;
@@ -80,6 +80,7 @@ bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
   }
   if (visitors_.size() >= kMax) return refuse(wire::JoinVerdict::kRetry, HostId());
   Visitor visitor{stream, joiner, recalled_epoch};
+  visitor.is_new_host = is_new_host;
   visitor.since = turn_.now;
   if (held != nullptr) visitor.epoch_known = std::max<uint64_t>(held->incarnation.epoch(), 1);
   FindHolder(false, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
@@ -197,7 +198,7 @@ void Doorkeeper::ReplaceAtAddress(const Visitor& visitor) {
   for (const uint32_t index : view_.table().AllAt(joiner.address)) {
     const MemberView& former = view_.table()[index];
     if (index != 0 && former.id() != visitor.joiner.id && !former.has_left() &&
-        IsSuccessor(joiner, visitor.epoch_known == 0, former.attributes())) {
+        IsSuccessor(joiner, visitor.is_new_host, former.attributes())) {
       claims.push_back(view_.ClaimOn(former, wire::State::kLeft, wire::Reason::kReplaced));
     }
   }

@@ -39,6 +39,7 @@ class Doorkeeper : public Part {
     HostId holder = {};
     wire::JoinVerdict refusal = wire::JoinVerdict::kNameTaken;  // if the holder answers
     TimePoint since = {};
+    bool is_new_host = false;
 
     // Whether the holder has answered, and is not the joiner's own run.
     bool IsRefusedBy(const ProbeAnswer& answer) const;
@@ -55,7 +56,8 @@ class Doorkeeper : public Part {
 
   // False: the message is not a valid join, or not a valid leave. `recalled_epoch`: that of the
   // joiner in our last run; 0: none.
-  bool OnJoin(StreamId stream, const wire::StreamMessage& message, uint64_t recalled_epoch = 0);
+  bool OnJoin(StreamId stream, const wire::StreamMessage& message, uint64_t recalled_epoch = 0,
+              bool is_new_host = true);
   bool OnLeave(StreamId stream, wire::StreamMessage* message);
   // Tells our cluster's name to a joiner of another cluster.
   void OnWrongCluster(StreamId stream);

@@ -40,6 +40,8 @@ class Recall : public Part {
   uint64_t EpochOf(const HostId& id) const;
   // Whether it is a member, in this run or in the last one.
   bool Knows(const HostId& id) const { return view_.Has(id) || Find(id) != nullptr; }
+  // Whether this node has no record of it, not even as a removed member.
+  bool IsNewHost(const HostId& id) const { return !Knows(id) && !book_.MemoryOf(id); }
 
   void OnChange(const Change& change);
   // A peer has admitted us. Call it before the claims of the answer are merged.

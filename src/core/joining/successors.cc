@@ -31,17 +31,25 @@ bool Replaces(const MemberView& heir, const MemberView& failed, bool has_its_add
   return began_later || changed_later;
 }
 
-// Adds the member at `index` if it is replaced, and those that it replaces. The table does not show
-// whether another member was new when it got its address, so each host decides that for itself.
-void AddReplaced(const MemberTable& table, uint32_t index, bool is_new_host,
-                 std::set<uint32_t>* replaced) {
+}  // namespace
+
+// The table does not show whether a host was new when it got its address. The host itself knows,
+// and so does a member that saw it arrive after `former`.
+bool Successors::IsNewTo(const MemberView& former, uint32_t heir) const {
+  if (heir == 0) return is_new_host_;
+  return unknown_.contains(view_.table()[heir].id()) && !unknown_.contains(former.id());
+}
+
+// Adds the member at `index` if it is replaced, and those that it replaces.
+void Successors::AddReplaced(uint32_t index, std::set<uint32_t>* replaced) const {
+  const MemberTable& table = view_.table();
   const wire::Attributes& own = table[index].attributes();
   for (const bool by_address : {true, false}) {
     for (const uint32_t other : by_address ? table.AllAt(own.address) : table.AllNamed(own.name)) {
       for (const auto& [heir, former] : {std::pair(index, other), std::pair(other, index)}) {
         const bool has_failed = former != 0 && table[former].state == wire::State::kFailed;
         if (has_failed &&
-            IsSuccessor(table[heir].attributes(), heir == 0 && is_new_host,
+            IsSuccessor(table[heir].attributes(), IsNewTo(table[former], heir),
                         table[former].attributes()) &&
             Replaces(table[heir], table[former], by_address))
           replaced->insert(former);
@@ -50,12 +58,11 @@ void AddReplaced(const MemberTable& table, uint32_t index, bool is_new_host,
   }
 }
 
-}  // namespace
-
 // The rule holds for a state of the table. Any change can complete that state, in any order.
-void Successors::OnChange(const Change& change) {
+void Successors::OnChange(const Change& change, bool was_unknown) {
   if (view_.table().count(wire::State::kFailed) == 0 || change.to == wire::State::kSuspect) return;
   changed_.push_back(view_.table()[change.index].id());
+  if (was_unknown && turn_.proofs.list.is_whole) unknown_.insert(changed_.back());
   look_at_ = std::min(look_at_, turn_.now + kGatherSuccessors);
 }
 
@@ -65,10 +72,12 @@ void Successors::Run() {
   std::set<uint32_t> replaced;
   for (size_t i = 0; i < kLookedAtOnce && !changed_.empty(); ++i, changed_.pop_back()) {
     const int64_t index = view_.table().IndexOf(changed_.back());
-    if (index >= 0)
-      AddReplaced(view_.table(), static_cast<uint32_t>(index), is_new_host_, &replaced);
+    if (index >= 0) AddReplaced(static_cast<uint32_t>(index), &replaced);
   }
-  if (changed_.empty()) changed_.shrink_to_fit();
+  if (changed_.empty()) {
+    changed_.shrink_to_fit();
+    unknown_.clear();
+  }
   look_at_ = changed_.empty() ? TimePoint::Never() : turn_.now + Duration::Millis(1);
   std::vector<wire::Update> claims;  // a claim can move members
   claims.reserve(replaced.size());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "src/base/time.h"
@@ -25,7 +26,7 @@ class Successors : public Part {
   Successors(Turn* turn, const View& view, Claims* claims, bool is_new_host)
       : Part(turn), view_(view), claims_(*claims), is_new_host_(is_new_host) {}
 
-  void OnChange(const Change& change);
+  void OnChange(const Change& change, bool was_unknown);
   // The address of this node has changed.
   void OnMove() { is_new_host_ = is_new_host_ && view_.table().size() == 1; }
 
@@ -33,10 +34,14 @@ class Successors : public Part {
   void Run();
 
  private:
+  bool IsNewTo(const MemberView& former, uint32_t heir) const;
+  void AddReplaced(uint32_t index, std::set<uint32_t>* replaced) const;
+
   const View& view_;
   Claims& claims_;
   bool is_new_host_;
   std::vector<HostId> changed_;  // since the last look
+  std::set<HostId> unknown_;     // those of them that were added to a complete list
   TimePoint look_at_ = TimePoint::Never();
 };
 
