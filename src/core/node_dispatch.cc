@@ -586,6 +586,10 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   if (change.evicted) Forget(change.evicted->id);
   if (!change.is_news()) return change.wants_attributes;
   change.attributes_changed |= is_full;
+  if (change.kind == Change::Kind::kAdded && claim.state == wire::State::kFailed && !is_new_host) {
+    const std::optional<wire::Update> memory = book_.MemoryOf(claim.id);
+    if (memory && book_.IsForgotten(*memory)) shown_.NoteRelisted(claim.id);
+  }
   freshness_.OnChange(change);
   judge_.OnChange(change, claim);
   rounds_.OnChange(change);

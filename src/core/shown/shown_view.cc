@@ -135,7 +135,7 @@ void ShownView::Show(const Batcher::Held& change) {
 }
 
 void ShownView::Show(const Batcher::Held& change, const MemberView& member) {
-  const bool is_new = change.is_hidden();
+  const bool is_new = (member.is_up() && relisted_.erase(change.id) > 0) || change.is_hidden();
   const bool is_self = change.id == table_.self().id();
   const wire::State from = is_self ? change.from() : cut_off_.Shown(change.id, change.from());
   const wire::State to = is_self ? member.state : cut_off_.Shown(change.id, member.state);
@@ -236,6 +236,7 @@ void ShownView::Reaped(const MemberView& tombstone) {
 }
 
 void ShownView::Forget(const HostId& id) {
+  relisted_.erase(id);
   if (batcher_.Find(id) != nullptr) batcher_.Take(id, false);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -36,6 +37,9 @@ class ShownView {
   // A call into the node begins. All changes shown in one call have the same batch number.
   void Begin(TimePoint now, Effects* effects);
   void Changed(const Change& change, const wire::Update& claim);
+  // The member was removed, and is back in the table as failed without an event. If it turns out to
+  // be running, it has joined again.
+  void NoteRelisted(const HostId& id) { relisted_.insert(id); }
   // A tombstone has been removed from the table.
   void Reaped(const MemberView& tombstone);
   void Forget(const HostId& id);
@@ -106,6 +110,7 @@ class ShownView {
   NameWatch names_;
   CutOff cut_off_;
   MassLoss losses_;
+  std::set<HostId> relisted_;
   uint64_t cut_off_versions_ = 0;  // changes that users saw and the table did not
   mutable MemberView veiled_;      // what at() returned last, if it is not in the table
   const bool may_hold_;
