@@ -1,6 +1,7 @@
 #include "src/cli/run/shell_command.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -112,8 +113,15 @@ struct ShellEnd {
 bool TakeOutput(const ShellCommand& command, int output) {
   if (output < 0) return true;
   char buffer[64 * 1024];  // the size of a pipe
-  const ssize_t size = read(output, buffer, sizeof buffer);
-  if (size > 0) command.output->append(buffer, static_cast<size_t>(size));
+  // Keeps up with a fast writer, but returns in time for signals and the time limit.
+  constexpr int kReadsMax = 256;
+  pollfd readable = {.fd = output, .events = POLLIN, .revents = 0};
+  for (int i = 0; i < kReadsMax && command.output->size() <= command.output_max; ++i) {
+    const ssize_t size = read(output, buffer, sizeof buffer);
+    if (size <= 0) break;
+    command.output->append(buffer, static_cast<size_t>(size));
+    poll(&readable, 1, 1);
+  }
   return command.output->size() <= command.output_max;
 }
 
