@@ -21,6 +21,7 @@ constexpr std::string_view kTag = "tag.";
 constexpr size_t kBracesMax = 100'000;  // words in braces
 // A field can be empty, so the size of the text does not limit the work.
 constexpr size_t kFilledFieldsMax = 20'000'000;
+constexpr size_t kTemplateWarningsMax = 10;
 
 struct Field {
   std::string_view name;
@@ -61,6 +62,17 @@ std::string WarningOfNames(const std::set<std::string>& unfit,
                       "part between dots) has 1 to 63 characters");
 }
 
+// Whether the text after a tag's '|' is a filter of Jinja2 or consul-template.
+bool IsForeignFilter(std::string_view text) {
+  constexpr std::string_view kFilters[] = {"upper",  "lower",     "trim",    "int",
+                                           "tojson", "toUpper",   "toLower", "toTitle",
+                                           "toJSON", "trimSpace", "parseInt"};
+  constexpr std::string_view kCalls[] = {"default ",    "default(",         "replace(",
+                                         "replaceAll ", "regexReplaceAll ", "split "};
+  return std::ranges::count(kFilters, text) > 0 ||
+         std::ranges::any_of(kCalls, [text](auto call) { return text.starts_with(call); });
+}
+
 // An IPv6 address has brackets.
 bool IsOfValue(char c) { return c == '[' || c == ']' || IsPlain({&c, 1}); }
 
@@ -99,6 +111,8 @@ class FeedTemplate::Parser {
                      Trim(text_).empty() ? "it is empty" : "it has no '{{each}}'",
                      "put the text for one instance between '{{each}}' and '{{end}}'"};
     }
+    if (const size_t at = std::min(text_.find("{% "), text_.find("{%- ")); at != text_.npos)
+      Warn(at, "'{% ... %}' is written literally; for Jinja2, use 'muster feed exec:COMMAND'");
     return std::move(result_);
   }
 
@@ -109,11 +123,27 @@ class FeedTemplate::Parser {
     result_.blocks_.push_back({is_repeated, separator, {Section()}});
   }
 
+  ptrdiff_t LineOf(size_t at) const { return std::ranges::count(text_.substr(0, at), '\n') + 1; }
+
+  void Warn(size_t at, const std::string& fact) {
+    if (result_.warnings_.size() == kTemplateWarningsMax) return;
+    result_.warnings_.push_back(
+        absl::StrCat("line ", LineOf(at), " of the template ", path_, ": ", fact));
+  }
+
+  void CheckSeparator(size_t at, const std::string& separator) {
+    // Quotes are intended in "{{each ","}}{{ip}}{{end}}".
+    const bool is_quoted =
+        separator.find_first_of("\"'") == 0 && !text_.substr(0, at).ends_with(separator.back());
+    if (!is_quoted && std::ranges::none_of(separator, absl::ascii_isalnum)) return;
+    Warn(at, "'" + separator +
+                 "' is written literally as a separator, and selects nothing; to select instances, "
+                 "use --service, --tag or 'muster feed exec:COMMAND'");
+  }
+
   Failure Wrong(size_t at, const std::string& fact, const std::string& remedy) const {
-    const std::string_view before = text_.substr(0, at);
-    const auto line = std::count(before.begin(), before.end(), '\n') + 1;
     return {errors::kBadTemplate,
-            "the template " + path_ + " has an error on line " + std::to_string(line), fact,
+            "the template " + path_ + " has an error on line " + std::to_string(LineOf(at)), fact,
             remedy};
   }
 
@@ -143,6 +173,7 @@ class FeedTemplate::Parser {
     AddText(is_alone ? line : begin);
     at_ = is_alone ? std::min(rest, text_.size() - 1) + 1 : end;
     const std::string separator(Trim(word.substr(first.size())));
+    CheckSeparator(begin, separator);
     if (is_each || last().is_repeated) {
       each_at_ = begin;
       block().sections.push_back({is_each, separator, {}});
@@ -171,6 +202,18 @@ class FeedTemplate::Parser {
                    "write it between '{{each}}' and '{{end}}'");
     }
     const std::string instead(Trim(word.substr(std::min(bar + 1, word.size()))));
+    if (!is_tag && bar < word.size()) {
+      Warn(at, "'|" + instead +
+                   "' is ignored, because only tags have a fallback; for filters, use 'muster feed "
+                   "exec:COMMAND'");
+    } else if (name.find_first_of(" \t\"'()[]") != name.npos) {
+      Warn(at, "all of '" + std::string(name.substr(kTag.size())) +
+                   "' is read as the key of a tag; write '{{tag.KEY}}' or '{{tag.KEY|TEXT}}'");
+    } else if (IsForeignFilter(instead) || instead.starts_with(kTag)) {
+      Warn(at, "'" + instead +
+                   "' is written literally if the tag is missing; for filters and expressions, use "
+                   "'muster feed exec:COMMAND'");
+    }
     last().pieces.push_back(is_tag ? Piece{instead, nullptr, std::string(name.substr(kTag.size()))}
                                    : Piece{"", field->value});
     return std::nullopt;

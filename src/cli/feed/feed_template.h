@@ -22,6 +22,9 @@ class FeedTemplate {
   // The failure names the line and the remedy. `path` is that of the file.
   static Result<FeedTemplate> Parse(const std::string& path, std::string_view text);
 
+  // About text that is valid, but probably does not mean what its author intended.
+  const std::vector<std::string>& warnings() const { return warnings_; }
+
   struct Rendering {
     std::string text;
     std::string warning;  // which names were left out or which tag was not used, and why
@@ -69,6 +72,7 @@ class FeedTemplate {
   static std::string Write(const Piece& piece, const Instance& instance, std::string* warning);
 
   std::vector<Block> blocks_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace muster::cli
