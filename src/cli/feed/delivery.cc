@@ -31,34 +31,33 @@ constexpr Duration kLongestPause = Duration::Seconds(60);
 constexpr Duration kLockTimeout = Duration::Seconds(3);
 constexpr Duration kLockPause = Duration::Millis(10);
 
-Duration CommandLimit(const FeedOptions& options) {
-  return options.exec_timeout.value_or(kCommandLimit);
-}
-
 std::string Meanwhile(const FeedOptions& options) {
   return options.once ? "run the feed again after you have fixed this" : "it will be retried";
 }
 
-// It prints the list of this feed.
+}  // namespace
+
+Duration CommandLimit(const FeedOptions& options) {
+  return options.exec_timeout.value_or(kCommandLimit);
+}
+
 std::string PrintingCommand(const FeedOptions& options) {
   std::string line =
       "muster feed " + ShellWord(options.kind) + " --service " + ShellWord(options.service);
   for (const std::string& tag : options.tags) line += " --tag " + ShellWord(tag);
   if (!options.near.parameter().empty()) line += " --near-min " + options.near.parameter();
   if (!options.status.empty()) line += " --status " + ShellWord(options.status);
+  if (options.raw_text) line += " --raw-text";
   if (options.allow_dots) line += " --allow-dots";
   return line + (options.allow_empty ? " --allow-empty" : "") + " --to - --once";
 }
 
-// `command` is its name in the message. Without an exit code, the command has reached its limit.
 std::string DescribeEnd(const std::string& command, const std::optional<int>& exit_code,
                         const FeedOptions& options) {
   return exit_code ? command + " failed with exit code " + std::to_string(*exit_code)
                    : command + " did not finish within " + FormatSpan(CommandLimit(options)) +
                          " and was killed (--exec-timeout sets that limit)";
 }
-
-}  // namespace
 
 bool LastingProblem::Note(const std::optional<Failure>& failure) {
   if (!failure) {
@@ -236,6 +235,7 @@ Result<bool> Delivery::UpdateFile() {
   }
   if (std::optional<Failure> failure = Rescue(old_text)) return *failure;
   if (std::optional<Failure> failure = ReplaceFile(options_.to, replacement)) return *failure;
+  if (!is_own_) SaveChecksum(options_.to, *content);
   if (written_ == text_) {
     context_.output.Talk(*old ? "warning: another process changed " + TerminalSafe(options_.to) +
                                     "; the list was restored"
@@ -279,7 +279,7 @@ std::optional<Failure> Delivery::Rescue(const std::string& old) {
   if (options_.kind == "hosts" || old.empty() || old == written_ || old == rescued_) {
     return std::nullopt;
   }
-  if (!written_ && is_own_(old)) return std::nullopt;
+  if (!written_ && (is_own_ ? is_own_(old) : HasChecksum(options_.to, old))) return std::nullopt;
   const Result<std::string> copy = KeepCopy(options_.to, old);
   if (!copy.ok()) return copy.failure();
   rescued_ = old;

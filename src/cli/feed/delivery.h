@@ -17,6 +17,14 @@
 
 namespace muster::cli {
 
+// The time limit for each command that a feed runs.
+Duration CommandLimit(const FeedOptions& options);
+// A command line that prints the list of this feed.
+std::string PrintingCommand(const FeedOptions& options);
+// `command` is its name in the message. Without an exit code, the command has reached its limit.
+std::string DescribeEnd(const std::string& command, const std::optional<int>& exit_code,
+                        const FeedOptions& options);
+
 // Warns of a problem once, however often it is found, and says when it is over.
 class LastingProblem {
  public:
@@ -42,7 +50,7 @@ class LastingProblem {
 // tried again. Nothing that others have written into the file gets lost.
 class Delivery {
  public:
-  // Whether a feed with these options can have written this content.
+  // Whether a feed with these options can have written this content. If null, a checksum decides.
   using IsOwn = std::function<bool(std::string_view content)>;
 
   Delivery(Context& context, const FeedOptions& options, IsOwn is_own);

@@ -13,7 +13,7 @@ namespace muster::cli {
 CommandDef FeedCommand();
 
 struct FeedOptions {
-  std::string kind;  // nginx, haproxy, prometheus, hosts, or the path of a template
+  std::string kind;  // nginx, haproxy, prometheus, hosts, exec:COMMAND, or the path of a template
   std::string service;
   std::vector<std::string> tags;  // --tag k=regex; all must match
   std::string to;                 // "-": standard output
@@ -26,6 +26,7 @@ struct FeedOptions {
   NearOptions near = {};
   std::string status = {};  // for Prometheus
   std::optional<Duration> exec_timeout = {};
+  bool raw_text = false;  // for exec:COMMAND
 };
 
 }  // namespace muster::cli

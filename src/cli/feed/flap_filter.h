@@ -39,6 +39,11 @@ class FlapFilter {
     return found != records_.end() && !found->second.is_up;
   }
 
+  bool IsFlapping(const Instance& instance) const {
+    const auto found = records_.find(KeyOf(instance));
+    return found != records_.end() && found->second.flaps;
+  }
+
   // When the choice can change although the instances do not.
   TimePoint next() const { return next_; }
 

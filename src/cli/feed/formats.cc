@@ -101,18 +101,28 @@ bool IsPlain(std::string_view text) {
   });
 }
 
+std::optional<Instance> ReadInstance(const api::ServiceAnswer& service) {
+  const absl::StatusOr<Address> address = Address::Parse(service.address);
+  if (!address.ok() || !IsPlain(service.service) || !IsPlain(service.member.name))
+    return std::nullopt;
+  const absl::StatusOr<Address> host = Address::Parse(service.member.address);
+  const bool has_own_address = host.ok() && host->WithPort(0) != address->WithPort(0);
+  return Instance{service.service,
+                  service.member.name,
+                  *address,
+                  service.status == "draining",
+                  service.tags,
+                  service.member.id,
+                  service.zone.value_or(""),
+                  has_own_address,
+                  service.weight.value_or(0)};
+}
+
 std::vector<Instance> ReadInstances(const api::ServicesAnswer& answer) {
   std::vector<Instance> instances;
   for (const api::ServiceAnswer& service : answer.services) {
-    const absl::StatusOr<Address> address = Address::Parse(service.address);
-    const bool is_draining = service.status == "draining";
-    if (!address.ok() || !IsPlain(service.service) || !IsPlain(service.member.name)) continue;
-    if (!is_draining && service.status != "up") continue;
-    const absl::StatusOr<Address> host = Address::Parse(service.member.address);
-    const bool has_own_address = host.ok() && host->WithPort(0) != address->WithPort(0);
-    instances.push_back({service.service, service.member.name, *address, is_draining, service.tags,
-                         service.member.id, service.zone.value_or(""), has_own_address,
-                         service.weight.value_or(0)});
+    if (service.status != "up" && service.status != "draining") continue;
+    if (auto instance = ReadInstance(service)) instances.push_back(*std::move(instance));
   }
   return instances;
 }

@@ -33,8 +33,9 @@ struct Instance {
 // -._~:/@+,=% only.
 bool IsPlain(std::string_view text);
 
-// The instances of an answer that are up or draining. Those with strange names or addresses are
-// left out: no agent makes them.
+// Unset if a name or the address is invalid, which no agent produces.
+std::optional<Instance> ReadInstance(const api::ServiceAnswer& service);
+// The valid instances that are up or draining.
 std::vector<Instance> ReadInstances(const api::ServicesAnswer& answer);
 
 // The files that `muster feed` writes. Each is valid without instances, too. The instances are up.

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -27,6 +28,7 @@ constexpr mode_t kNewFileMode = 0644;  // servers often read it as another user
 constexpr mode_t kCopyMode = 0600;
 // The last one is used again. The first one, which is the user's original, always stays.
 constexpr int kCopiesMax = 9;
+constexpr char kChecksumAttribute[] = "user.muster.feed";
 
 bool WriteFully(int fd, std::string_view text) {
   while (!text.empty()) {
@@ -217,6 +219,17 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
     if (!exists || !must_stay) return CannotWrite(path, errno);
   }
   return Overwrite(path, replacement.text);
+}
+
+void SaveChecksum(const std::string& path, std::string_view text) {
+  const size_t checksum = std::hash<std::string_view>()(text);
+  setxattr(path.c_str(), kChecksumAttribute, &checksum, sizeof checksum, 0);
+}
+
+bool HasChecksum(const std::string& path, std::string_view text) {
+  size_t checksum = 0;
+  return getxattr(path.c_str(), kChecksumAttribute, &checksum, sizeof checksum) > 0 &&
+         checksum == std::hash<std::string_view>()(text);
 }
 
 Result<std::string> KeepCopy(const std::string& path, std::string_view text) {

@@ -48,6 +48,11 @@ struct Replacement {
 // place, it is overwritten: if it is mounted by itself, or belongs to another user.
 std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& replacement);
 
+// A checksum in an extended attribute lets the next feed recognize a file of arbitrary format. On
+// a file system without such attributes, that feed only makes an unnecessary backup.
+void SaveChecksum(const std::string& path, std::string_view text);
+bool HasChecksum(const std::string& path, std::string_view text);
+
 // Keeps this content of the file in a hidden file beside it, or else in the folder for temporary
 // files. Returns the path of the copy.
 Result<std::string> KeepCopy(const std::string& path, std::string_view text);

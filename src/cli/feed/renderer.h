@@ -1,0 +1,34 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "src/base/time.h"
+#include "src/cli/common/command_context.h"
+#include "src/cli/feed/feed.h"
+
+namespace muster::cli {
+
+// Runs the program of `muster feed exec:COMMAND`.
+class Renderer {
+ public:
+  Renderer(Context& context, const FeedOptions& options, std::string command)
+      : context_(context), options_(options), command_(std::move(command)) {}
+
+  // Returns the program's output. It runs only if the input has changed, or if a retry is due.
+  Result<std::string> Render(std::string input);
+
+ private:
+  Result<std::string> Run() const;
+
+  Context& context_;
+  const FeedOptions& options_;
+  const std::string command_;
+  std::string input_;
+  std::optional<Result<std::string>> result_;  // for `input_`
+  Duration backoff_;
+  TimePoint retry_at_ = TimePoint::Never();
+};
+
+}  // namespace muster::cli

@@ -1,0 +1,101 @@
+"""`muster feed exec:COMMAND` (src/manual/feed-programs.md), and warnings about templates."""
+
+import json
+from pathlib import Path
+
+from rack import RackTest
+from rack import read
+from rack import stays
+from rack import until
+from rack import with_tolerance
+
+
+class FeedProgramTest(RackTest):
+    def setUp(self):
+        super().setUp()
+        self.host, = self.rack.start(1)
+        self.folder = Path(self.rack.folder)
+        self.file = self.folder / "list"
+        self.register(80)
+
+    def register(self, port, status="up", **fields):
+        self.host.ask("PUT", f"/v1/services/web:{port}", {"status": status, **fields})
+
+    def once(self, kind, *words):
+        return self.host.run(f"feed --service web,db --to {self.file} --once", kind, *words)
+
+    def follow(self, kind):
+        self.host.spawn(*self.host.command(f"feed --service web --to {self.file}", kind))
+        until(self.file.exists)
+
+    def input(self):
+        return json.loads(read(self.file))
+
+    def web(self, part, field):
+        return [each[field] for each in self.input()["services"]["web"][part]]
+
+    def test_renderer_input_is_sorted_separated_and_filtered(self):
+        self.register(9, tags={"good": "a", "bad": "a; b"})
+        self.register(81, "down", reason="a; b")
+        self.register(82, "draining")
+        self.assertIn("'bad'", self.once("exec:cat")[1])
+        self.assertEqual(self.web("instances", "port"), [9, 80])
+        self.assertEqual(self.web("instances", "tags"), [{"good": "a"}, {}])
+        self.assertEqual(self.web("excluded", "status"), ["down", "draining"])
+        self.assertEqual(self.web("excluded", "reason")[0], "a__b")
+        self.assertEqual(self.input()["services"]["db"], {"instances": [], "excluded": []})
+        self.assertEqual(self.input()["local"]["ip"], self.host.ip)
+        self.once("exec:cat", "--raw-text")
+        self.assertEqual(self.web("instances", "tags")[0]["bad"], "a; b")
+
+    def test_renderer_failures_leave_the_old_file(self):
+        self.file.write_text("old")
+        for message, *words in (("exit code 3", "exec:echo new; exit 3"),
+                                ("did not finish", "exec:sleep 600", "--exec-timeout", "100ms"),
+                                ("more than 64 MiB", "exec:cat /dev/zero"),
+                                ("printed nothing", "exec:false | cat"),
+                                ("has no command", "exec: "),
+                                ("no instance", "exec:cat", "--tag", "absent"),
+                                ("--check command", "exec:cat", "--check", "false")):
+            code, said = self.once(*words)
+            self.assertNotEqual(code, 0, said)
+            self.assertIn(message, said)
+            self.assertEqual(read(self.file), "old")
+
+    def test_renderer_runs_only_for_changes_and_not_for_flapping(self):
+        runs = self.folder / "runs"
+        self.follow(f"exec:echo >>{runs}; cat")
+        self.host.run("tags set rack=r7")
+        until(lambda: self.input()["local"]["tags"], {"rack": "r7"})
+        for status in "down", "down", "flapping":
+            self.register(81)
+            until(lambda: self.web("instances", "port"), [80, 81])
+            self.register(81, "down")
+            until(lambda: self.web("excluded", "status"), [status])
+        before = read(runs)
+        self.register(81)
+        stays(lambda: read(runs), before, seconds=3)
+
+    @with_tolerance()
+    def test_renderer_keeps_hosts_while_the_agent_is_isolated(self):
+        def other():
+            return [(each["status"], each["up"]) for each in self.input()["members"][1:]]
+        _, peer = self.rack.start(1)
+        self.follow("exec:cat")
+        peer.power_off()
+        until(other, [("failed", True)])
+        self.host.run(f"force-leave {peer.name}")
+        until(other, [("left", False)])
+
+    def test_renderer_syntax_in_a_builtin_template_causes_a_warning(self):
+        def warns(text):
+            template = self.folder / "template"
+            template.write_text(text)
+            code, said = self.once(str(template))
+            self.assertEqual(code, 0, said)
+            return "warning: line 1 of the template" in said
+        for text in ("{{each web}}", '{{each ", "}}', "{{services | dns}}", "{{each}}{{ip|upper}}",
+                     "{{each}}{{tag.a | toUpper}}", "{{each}}{{tag.a or 1}}", "{% if a %}{{each}}"):
+            self.assertTrue(warns(text + "{{end}}"), text)
+        for text in "{{each ,}}", '"{{each ","}}', "{{services|dns}}", "{{each}}{{tag.a|default}}":
+            self.assertFalse(warns(text + "{{end}}"), text)
