@@ -1,17 +1,14 @@
 #include "src/cli/wrong_words.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <span>
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "src/base/manual_link.h"
 #include "src/base/strings.h"
@@ -23,64 +20,36 @@ namespace {
 
 using Args = std::vector<std::string>;
 
-// In these tables, a blank parts words, and '|' parts alternatives.
+// In these tables, a space separates words, and '|' separates alternatives.
 
-constexpr char kFromSerf[] = "from-serf.md";
-constexpr char kFromConsul[] = "from-consul.md";
+constexpr char kSerf[] = "from-serf.md";
+constexpr char kConsul[] = "from-consul.md";
 
-// What the user should know about a row. In the hint of a flag, '%' stands for the typed flag.
-struct Hint {
-  const char* text = "";
-  const char* page = nullptr;  // of the manual
-};
-
-// Of the rows that match, the first one counts whose command takes the other arguments. Longer
-// phrases hide shorter ones. A command with --help gets no other arguments: they can hold a key.
+// The longest phrase wins, and then the first row whose command accepts the other arguments. A
+// command with --help gets no other arguments, because they can contain an encryption key.
 struct WrongCommand {
   const char* typed;
   const char* meant;  // empty: Muster has no such command
-  Hint hint = {};
-  bool keeps_words = true;  // false: an argument without a flag would mean something else here
+  const char* note = "";
+  const char* page = nullptr;  // of the manual
 };
 
-constexpr Hint kLeaveNote = {
-    "'leave' shuts down the agent gracefully; under systemd, run: sudo systemctl stop muster"};
-constexpr Hint kStartNote = {
-    "'agent' runs in the foreground; under systemd, run: sudo systemctl start muster"};
-constexpr Hint kLogNote = {
-    "'history' shows past incidents and 'events' follows new ones; for the log, run: sudo "
-    "journalctl -u muster"};
-constexpr Hint kKeyNote = {"encryption keys are read from files, and identified by their ids"};
-constexpr Hint kRegisterNote = {
-    "register a service with 'muster run', or with a [[service]] table in the config file"};
-constexpr Hint kAwayNote = {
-    "'away' announces downtime of this host; 'maintenance' drains its services"};
-constexpr Hint kFailedNote = {"'force-leave' is for members that have failed"};
-constexpr Hint kNoKv = {
-    "Muster has no key-value store, but 'muster send --retain' stores small values on all members",
-    kFromConsul};
-constexpr Hint kWatchNote = {"to run a command at each change, use 'muster events --exec'",
-                             kFromConsul};
-constexpr Hint kNoMesh = {"Muster has no service mesh", kFromConsul};
+constexpr char kLeaveNote[] = "under systemd, run: sudo systemctl stop muster";
+constexpr char kStartNote[] = "under systemd, run: sudo systemctl start muster";
+constexpr char kLogNote[] = "for the agent's log, run: sudo journalctl -u muster";
+constexpr char kKeyNote[] = "encryption keys are read from files, and identified by their ids";
+constexpr char kRegisterNote[] = "use 'muster run', or a [[service]] table in the config file";
+constexpr char kAwayNote[] = "'away' announces this host's downtime; 'maintenance' drains services";
+constexpr char kFailedNote[] = "'force-leave' is for members that have failed";
 
 constexpr WrongCommand kWrongCommands[] = {
     {"list|ls|ps|nodes|node|hosts|peers|cluster", "members"},
-    {"get|catalog", "members --help", {"use 'muster members' or 'muster services'"}},
-    {"catalog datacenters",
-     "members",
-     {"Muster has zones instead of datacenters; a member's zone is its tag 'zone'", kFromConsul}},
+    {"get|catalog", "members --help", "use 'muster members' or 'muster services'"},
+    {"catalog datacenters", "status", "each datacenter is a separate cluster", kConsul},
     {"list|ls|get|show|catalog members|member|nodes|node|hosts|peers", "members"},
-    {"catalog nodes", "services"},
-    {"members -service|--service",
-     "services",
-     {"'services' lists the members that offer a service"}},
     {"members|nodes|node|cluster list|ls", "members"},
     {"watch|top", "members --watch"},
-    {"watch -type|--type nodes", "members --watch", kWatchNote, false},
-    {"watch -type|--type services|service|checks", "services --watch", kWatchNote, false},
-    {"watch -type|--type event", "events --type user", kWatchNote, false},
-    {"watch -type|--type key|keyprefix", "retained --help", kNoKv},
-    {"watch -type|--type connect_roots|connect_leaf", "", kNoMesh},
+    {"watch -type", "events --help", "use 'events --exec', or --watch with a list", kConsul},
     {"info|show|describe|inspect|state|stats", "status"},
     {"info|show|describe|inspect|state|status|node", "member"},
     {"describe|inspect|show member|node", "member"},
@@ -89,26 +58,16 @@ constexpr WrongCommand kWrongCommands[] = {
     {"cluster-info", "status"},
     {"health|is-active", "status --check"},
     {"check|diagnose|debug|troubleshoot", "doctor"},
-    {"metrics|telemetry",
-     "status",
-     {"'status' shows the main counters; the API serves Prometheus metrics at /metrics",
-      "monitoring.md"}},
-    {"probe", "ping"},
-    {"rtt", "ping", {"'ping' measures the round-trip time from this host to one member"}},
+    {"metrics|telemetry", "status", "the API serves metrics at /metrics", "monitoring.md"},
+    {"probe|rtt", "ping", "'ping' measures the round-trip time from this host to one member"},
     {"ui|dashboard|web", "page"},
     {"start|up|serve|daemon|init", "agent", kStartNote},
     {"start|agent agent|muster|start", "agent", kStartNote},
-    {"enable|disable",
-     "agent --help",
-     {"use systemd: sudo systemctl enable muster, or sudo systemctl disable muster"}},
+    {"enable|disable", "agent --help", "use systemd, as in: sudo systemctl enable muster"},
     {"stop|shutdown|quit|exit|down|kill", "leave", kLeaveNote},
     {"stop|agent agent|muster|stop|leave", "leave", kLeaveNote},
-    {"stop|shutdown|kill|evict",
-     "force-leave --evict",
-     {"this stops that member's agent; if you can, run 'muster leave' on its host instead"}},
-    {"leave",
-     "force-leave",
-     {"'leave' is for this host; 'force-leave' is for members that have failed"}},
+    {"stop|shutdown|kill|evict", "force-leave --evict", "this stops that member's agent"},
+    {"leave", "force-leave", kFailedNote},
     {"remove|rm|delete|forget|prune", "force-leave --prune", kFailedNote},
     {"remove|rm|delete member|node", "force-leave --prune", kFailedNote},
     {"node|member remove|rm|delete", "force-leave --prune", kFailedNote},
@@ -119,11 +78,9 @@ constexpr WrongCommand kWrongCommands[] = {
     {"restart muster|agent", "restart"},
     {"drain|cordon|pause", "away", kAwayNote},
     {"drain|cordon|pause", "away --for 5m", kAwayNote},
-    {"maint", "services --status draining", {"'maintenance' starts and ends maintenance"}},
-    {"maint -enable|--enable", "maintenance"},
-    {"maint -enable|--enable", "maintenance --all"},
-    {"maint -disable|--disable", "maintenance --end"},
-    {"maint -disable|--disable", "maintenance --all --end"},
+    {"away", "away --for"},
+    {"wait", "wait --for"},
+    {"maint", "maintenance --help", "use 'maintenance'; the last instance stays in DNS", kConsul},
     {"uncordon|resume|unpause|back", "away --end"},
     {"away end|off|stop|cancel", "away --end"},
     {"logs|log|journal", "history", kLogNote},
@@ -133,32 +90,17 @@ constexpr WrongCommand kWrongCommands[] = {
     {"event", "events"},
     {"list|ls|get events", "events"},
     {"ask|request", "query"},
-    {"exec",
-     "query --help",
-     {"Muster has no remote execution, but a query can run a handler that the host has configured",
-      kFromConsul}},
-    {"kv", "retained --help", kNoKv},
-    {"lock|leader|elect",
-     "owner --help",
-     {"Muster has no locks or leader election; 'owner' selects a member for a job, but only as a "
-      "hint",
-      kFromConsul}},
-    {"acl|login|logout",
-     "",
-     {"Muster has no ACL system; the agent reads API tokens from its --http-tokens file",
-      kFromConsul}},
-    {"intention", "", kNoMesh},
-    {"connect ca|envoy|proxy", "", kNoMesh},
-    {"operator|snapshot",
-     "",
-     {"Muster has no servers, so there is no Raft state to manage or back up", kFromConsul}},
-    {"tls",
-     "",
-     {"Muster does not create certificates; pass your own with --tls-cert and --tls-key",
-      kFromConsul}},
-    {"config read|write|delete",
-     "",
-     {"Muster has no central configuration; each agent reads its own config file", kFromConsul}},
+    {"exec", "query --help", "Muster has no remote execution; a query runs a handler", kConsul},
+    {"kv", "retained --help", "Muster has no key-value store, only retained values", kConsul},
+    {"lock|leader|elect", "owner --help", "Muster has no locks; a job can have two owners",
+     kConsul},
+    {"acl|login|logout", "", "Muster has no ACLs; use --http-tokens with --http-read token",
+     kConsul},
+    {"intention", "", "Muster has no service mesh", kConsul},
+    {"connect ca|envoy|proxy", "", "Muster has no service mesh", kConsul},
+    {"operator|snapshot", "", "Muster has no servers or Raft state", kConsul},
+    {"tls", "", "Muster does not create certificates; pass your own with --tls-cert", kConsul},
+    {"config read|write|delete", "", "Muster has no central configuration", kConsul},
     {"service|svc", "services"},
     {"list|ls|get|show|catalog|describe services|service|svc", "services"},
     {"services|service list|ls", "services"},
@@ -169,7 +111,7 @@ constexpr WrongCommand kWrongCommands[] = {
     {"tag|tags|label", "tags set"},
     {"tag|tags|label -set|--set|add|set", "tags set"},
     {"tag|tags|label -delete|--delete|delete|remove|unset|rm", "tags rm"},
-    {"tags list|ls|show|get", "members", {"the member list shows the tags"}},
+    {"tags list|ls|show|get", "members", "the member list shows the tags"},
     {"key|keyring", "keys list"},
     {"keys|key|keyring -list|--list|ls|show", "keys list"},
     {"keys|keyring -install|--install|install", "keys add --help", kKeyNote},
@@ -182,26 +124,21 @@ constexpr WrongCommand kWrongCommands[] = {
     {"datastore|store list", "presence list"},
     {"presence|datastore|store rm|remove|delete", "presence purge"},
     {"datastore|store purge", "presence purge"},
-    {"validate", "config check", {"Muster's config file is TOML", kFromConsul}},
+    {"validate", "config check", "Muster's config file is TOML", kConsul},
     {"config validate|test", "config check"},
     {"config view|get|list|dump", "config show"},
     {"-v|-V|-version", "version"},
 };
 
-// A row counts if the command has the flag that is meant. One dash or two are the same here,
-// unless the row has a dash.
+// The first matching row applies, regardless of the number of dashes. An equivalent that is a flag
+// must have the same effect, because it replaces the typed one; an empty one removes it. Anything
+// else is advice, and then no command line is suggested.
 struct WrongFlag {
   const char* typed;
-  // A flag, perhaps with its value, in which '%' stands for the typed one; NAME: the argument of
-  // the command. Empty: the flag can be left out; VALUE: the same for a flag with a value. HELP: no
-  // line does the same, so the remedy is the help of the command.
-  const char* meant;
+  const char* equivalent;
   const char* commands = nullptr;  // null: all
-  Hint hint = {};
+  const char* page = nullptr;
 };
-
-constexpr char kNoEquivalent[] = "Muster has no equivalent of %";
-constexpr char kNotNeeded[] = "Muster does not need %";
 
 constexpr WrongFlag kWrongFlags[] = {
     {"state", "--status"},
@@ -212,145 +149,70 @@ constexpr WrongFlag kWrongFlags[] = {
     {"no-color|no-colour", "--color never"},
     {"failed", "--status failed", "members"},
     {"alive", "--status alive", "members"},
-    {"-tags", "", "services"},
-    {"node-meta",
-     "HELP",
-     "services",
-     {"'services' filters only by the tags of services", kFromConsul}},
-    {"l|label|selector|tags|node-meta|meta", "--tag"},
-    {"role", "--tag role=%"},
-    {"passingonly", "--status up", "services"},
-    {"near", "HELP", "members", {"use --sort rtt to sort by the round-trip time from this host"}},
-    {"filter",
-     "HELP",
-     "members|services",
-     {"Muster has no filter expressions; use a name pattern, --status or --tag", kFromConsul}},
+    {"tags", "the list shows tags, and --tag filters by them", "services"},
+    {"l|label|selector|tags", "--tag"},
     {"sort-by", "--sort"},
     {"f|follow", "--watch"},
     {"c", "--count", "ping"},
-    {"node|host", "--member"},
-    {"node|node-name", "--name"},
-    {"name|node|member", "NAME", "members|member|why|ping|history|services"},
-    {"service", "NAME", "history|services|maintenance"},
-    {"name", "NAME", "send|query"},
-    {"set", "NAME", "tags set"},
-    {"delete", "NAME", "tags rm"},
-    {"set|delete",
-     "HELP",
-     "tags set|tags rm",
-     {"'muster tags set' and 'muster tags rm' are separate commands"}},
-    {"id", "HELP", "deregister", {"Muster identifies a service by NAME:PORT", kFromConsul}},
-    {"member|node|service|tag",
-     "HELP",
-     "send",
-     {"an event goes to all members; 'muster query' can select members", kFromConsul}},
-    {"coalesce", "", "send", {"Muster coalesces only events that are sent with the same --key"}},
-    {"replay",
-     "",
-     "join",
-     {"a new member receives retained values, but no other past events", kFromSerf}},
-    {"no-ack|local-only|shell|stale", "", "query|keys list|members|services|events"},
-    {"relay-factor", "VALUE", "query|keys list"},
-    {"config-format", "VALUE", "agent|config check"},
+    {"c|config-file", "--config"},
     {"a|A", "--all", "status"},
     {"duration|time", "--for", "away"},
+    {"node|host", "--member"},
+    {"node|node-name", "--name"},
     {"retry-join|peer|seed", "--join"},
-    {"c", "--config"},
-    {"config-file", "--config", nullptr, {"Muster's config file is TOML, not JSON or HCL"}},
-    {"datacenter|dc",
-     "--cluster",
-     nullptr,
-     {"clusters never merge; for several sites in one cluster, use --zone instead"}},
+    {"datacenter|dc", "--cluster", "agent", kConsul},
     {"serf-lan-bind", "--bind"},
-    {"iface", "--advertise", nullptr, {"--advertise takes an interface; --bind takes only an IP"}},
-    {"keyring-file", "--key-file", "agent", {"the key file has one key per line, and is not JSON"}},
-    {"dns-port", "--dns 127.0.0.1:%"},
-    {"domain|alt-domain", "--dns-domain"},
-    {"http-port",
-     "--http 127.0.0.1:%",
-     nullptr,
-     {"Muster does not serve Consul's API, so do not use port 8500", kFromConsul}},
+    {"domain", "--dns-domain"},
     {"log-json", "--log-format json"},
-    {"log-json", "-o jsonl", "events"},
-    {"http-addr|rpc-addr", "--http"},
+    {"http-addr|rpc-addr", "use --http IP:PORT; --http-read token protects reads", "agent", kSerf},
     {"http-addr|rpc-addr", "--agent"},
     {"H|host|server|socket", "--agent", "members|member|status|services|events"},
-    {"token|rpc-auth",
-     "HELP",
-     nullptr,
-     {"Muster reads the token from a file; use --token-file FILE"}},
-    {"ca-file|ca-path",
-     "HELP",
-     nullptr,
-     {"to trust your own CA, set SSL_CERT_FILE to its certificate"}},
-    {"client-cert|client-key|tls-server-name|namespace|segment",
-     "HELP",
-     nullptr,
-     {kNoEquivalent, kFromConsul}},
-    {"wan|datacenter|advertise-wan|join-wan|retry-join-wan|retry-interval-wan|retry-max-wan|serf-"
-     "wan-bind|serf-wan-port",
-     "HELP",
-     nullptr,
-     {"Muster has no WAN federation; one cluster can span several sites, each with its own --zone",
-      kFromConsul}},
-    {"encrypt",
-     "HELP",
-     "agent",
-     {"Muster reads the encryption key from a file; use --key-file FILE", "keys.md"}},
-    {"event-handler",
-     "HELP",
-     "agent",
-     {"define a [[handler]] in the config file; an adapter runs Serf handler scripts", kFromSerf}},
-    {"discover",
-     "HELP",
-     "agent",
-     {"Muster has no mDNS discovery; use --join or --datastore", kFromSerf}},
-    {"config-dir|hcl",
-     "HELP",
-     "agent",
-     {"use --config FILE with a TOML file; files in the muster.d directory beside muster.toml can "
-      "add services and handlers",
-      "configuration.md"}},
-    {"serf-lan-port", "HELP", "agent", {"the port is part of the address; use --bind IP:PORT"}},
-    {"client",
-     "HELP",
-     "agent",
-     {"give each listener its address: --http HOST:PORT, --dns IP:PORT"}},
-    {"https-port", "HELP", "agent", {"use --http HOST:PORT with --tls-cert and --tls-key"}},
-    {"allow-write-http-from",
-     "HELP",
-     "agent",
-     {"writes over TCP require a token; use --http-tokens FILE"}},
-    {"snapshot|tags-file|node-id",
-     "VALUE",
-     "agent",
-     {"the agent stores its id, peers and tags in --data-dir"}},
-    {"retry-interval|retry-max",
-     "VALUE",
-     "agent",
-     {"the agent retries a join until it succeeds, or until --join-timeout"}},
-    {"syslog", "", "agent", {"the agent logs to standard error, or to --log-file"}},
-    {"ui", "", "agent", {"every agent serves the web UI; see 'muster page'"}},
-    {"server|bootstrap|non-voting-server", "", "agent", {"Muster has no servers", kFromConsul}},
-    {"bootstrap-expect|server-port|raft-protocol",
-     "VALUE",
-     "agent",
-     {"Muster has no servers", kFromConsul}},
-    {"dev|rejoin|enable-script-checks|enable-local-script-checks|disable-host-node-id",
-     "",
-     "agent",
-     {kNotNeeded}},
-    {"protocol|broadcast-timeout", "VALUE", "agent", {kNotNeeded}},
-    {"disable-compression", "", "agent", {kNoEquivalent, kFromSerf}},
-    {"disable-keyring-file", "", "agent", {kNoEquivalent, kFromConsul}},
-    {"check_output_max_size|default-query-time|max-query-time|grpc-port|pid-file|recursor|ui-dir|"
-     "ui-content-path|log-rotate-bytes|log-rotate-duration|log-rotate-max-files",
-     "VALUE",
-     "agent",
-     {kNoEquivalent, kFromConsul}},
-    {"a|all|A|no-pager|show-labels", "", "members|services|status|history|events"},
-    {"f|follow|w|watch", "", "events"},
-    {"n|tail|lines|log-level", "VALUE", "history|events"},
+    {"a|all|A|no-pager|show-labels|stale", "", "members|services|status|history|events"},
+    {"f|follow|w|watch|no-ack|local-only", "", "events|query|keys list"},
+    {"tag", "use --tag, whose pattern must match the whole value", "query", kSerf},
+    {"name", "pass a glob such as 'web*' as the argument, not a regex", "members", kSerf},
+    {"member|node|service|tag", "an event goes to all members, so use 'muster query'", "send"},
+    {"name|node|member|service", "pass the name as the argument",
+     "member|why|ping|history|services|maintenance|send|query"},
+    {"service", "use 'muster services NAME'", "members", kConsul},
+    {"type", "use 'members --watch', 'services --watch' or 'events --exec'", "members", kConsul},
+    {"role", "use --tag role=VALUE", "agent|members", kSerf},
+    {"node-meta|meta", "use --tag KEY=VALUE", "agent|members", kConsul},
+    {"near", "use --sort rtt, which measures from this host", "members", kConsul},
+    {"filter", "use a name pattern, --status, --tag K=V or --tag K!=V", "members|services",
+     kConsul},
+    {"set|delete", "'tags set' and 'tags rm' each take a list of tags", "tags set|tags rm"},
+    {"id", "pass NAME:PORT as the argument", "deregister", kConsul},
+    {"coalesce", "only events with the same --key are coalesced", "send", kSerf},
+    {"token|rpc-auth", "put the token in a file, and use --token-file FILE"},
+    {"ca-file|ca-path", "set SSL_CERT_FILE to your CA's certificate"},
+    {"dev", "use --bind 127.0.0.1, because the default is all interfaces", "agent", kConsul},
+    {"iface", "use --bind with the IP address of that interface", "agent", kSerf},
+    {"serf-lan-port", "use --bind IP:PORT", "agent", kConsul},
+    {"encrypt|keyring-file", "use --key-file FILE, with one key per line", "agent", "keys.md"},
+    {"client|http-port|ui", "if it was enabled, use --http 127.0.0.1:7980", "agent", kConsul},
+    {"dns-port", "if it was enabled, use --dns 127.0.0.1:PORT", "agent", kConsul},
+    {"alt-domain", "repeat --dns-domain for each domain, including consul", "agent", kConsul},
+    {"https-port", "if it was enabled, use --http, --tls-cert and --tls-key", "agent", kConsul},
+    {"allow-write-http-from", "use a firewall and --http-tokens FILE", "agent", kConsul},
+    {"event-handler", "define a [[handler]] in the config file", "agent", kSerf},
+    {"discover", "use --join or --datastore, because Muster has no mDNS", "agent", kSerf},
+    {"config-dir|config-format|hcl", "use --config FILE, in TOML", "agent", "configuration.md"},
+    {"snapshot|tags-file|node-id", "the agent keeps its id, peers and tags in --data-dir", "agent"},
+    {"retry-interval|retry-max", "the agent retries until --join-timeout", "agent"},
+    {"syslog", "the agent logs to standard error, or to --log-file", "agent"},
+    {"server|bootstrap|bootstrap-expect|non-voting-server|server-port|raft-protocol",
+     "remove it, because Muster has no servers", "agent", kConsul},
+    {"wan|datacenter|segment|advertise-wan|join-wan|retry-join-wan|retry-interval-wan|"
+     "retry-max-wan|serf-wan-bind|serf-wan-port",
+     "run separate clusters, because Muster has no WAN federation or segments", nullptr, kConsul},
+    {"replay|relay-factor|rejoin|protocol|broadcast-timeout|disable-compression",
+     "Muster has no equivalent", nullptr, kSerf},
+    {"client-cert|client-key|tls-server-name|namespace|node-meta|enable-script-checks|"
+     "enable-local-script-checks|disable-host-node-id|disable-keyring-file|check_output_max_size|"
+     "default-query-time|max-query-time|grpc-port|pid-file|recursor|ui-dir|ui-content-path|"
+     "log-rotate-bytes|log-rotate-duration|log-rotate-max-files",
+     "Muster has no equivalent", nullptr, kConsul},
 };
 
 struct WrongValue {
@@ -373,10 +235,6 @@ constexpr WrongValue kWrongValues[] = {
     {"LEVEL", "err|ERR", "error"},
 };
 
-// These commands take with a flag what people type without one.
-constexpr std::pair<std::string_view, const char*> kFlagOfArgument[] = {
-    {"away", "--for"}, {"wait", "--for"}, {"events", "--name"}};
-
 Args Parts(std::string_view text, char separator) {
   return absl::StrSplit(ToAbsl(text), separator, absl::SkipEmpty());
 }
@@ -388,6 +246,10 @@ bool IsOneOf(std::string_view word, std::string_view alternatives) {
 
 bool LooksLikeFlag(std::string_view word) { return word.size() > 1 && word[0] == '-'; }
 
+std::string WithoutValue(const std::string& word) {
+  return LooksLikeFlag(word) ? word.substr(0, word.find('=')) : word;
+}
+
 // How many of `args` are this phrase; 0 if they do not begin with it.
 size_t MatchPhrase(std::span<const std::string> args, std::string_view phrase) {
   const Args words = Parts(phrase, ' ');
@@ -397,173 +259,59 @@ size_t MatchPhrase(std::span<const std::string> args, std::string_view phrase) {
   return matches ? words.size() : 0;
 }
 
-// Translates the arguments that are not the name of the command.
-class Translation {
- public:
-  Translation(const CommandDef& command, const std::vector<OptionDef>& globals, Args args)
-      : name_(command.text.name), defs_(command.options), args_(std::move(args)) {
-    defs_.insert(defs_.end(), globals.begin(), globals.end());
-    while (next_ < args_.size() && !is_blocked_) TakeNext();
+// The equivalent of a flag that the command does not have. Adds the row's page to `failure`.
+std::optional<std::string> EquivalentOf(const std::string& flag, std::string_view command,
+                                        const std::vector<OptionDef>& defs, Failure* failure) {
+  const std::string word = flag.substr(std::min(flag.find_first_not_of('-'), flag.size()));
+  const bool lacks_dash = FlagIn(defs, "--" + word) != nullptr;
+  for (const WrongFlag& row : kWrongFlags) {
+    if (!IsOneOf(word, row.typed)) continue;
+    if (row.commands != nullptr && !IsOneOf(command, row.commands)) continue;
+    // Only a documented difference of this command overrides its own flag of the same name.
+    if (lacks_dash && (row.commands == nullptr || row.page == nullptr)) continue;
+    if (*row.equivalent == '-' && FlagIn(defs, Parts(row.equivalent, ' ')[0]) == nullptr) continue;
+    if (row.page != nullptr && failure->note.empty()) failure->note = ManualLink(row.page);
+    return row.equivalent;
   }
-
-  const Args& result() const { return result_; }
-  // The first one that the tables know; empty if there is none.
-  const std::string& mistake() const { return mistake_; }
-  // Whether mistake() has no translation. The result is useless then.
-  bool is_blocked() const { return is_blocked_; }
-  // Whether an argument is neither a flag nor the value of one.
-  bool has_word() const { return has_word_; }
-  // Adds the hints of the flags.
-  void Explain(Failure* failure) const;
-
- private:
-  void TakeNext();
-  void TakeFlag(const std::string& arg);
-  std::string MeantBy(const std::string& flag);
-  void TakeValue(const OptionDef& def, std::string value);
-  void AddHint(const Hint& hint, const std::string& flag);
-  void Block(std::string mistake, const Hint& hint, const std::string& flag);
-  void Note(std::string mistake) {
-    if (mistake_.empty()) mistake_ = std::move(mistake);
-  }
-
-  const std::string name_;
-  std::vector<OptionDef> defs_;
-  const Args args_;
-  size_t next_ = 0;
-  Args result_;
-  std::string mistake_;
-  Args hints_;
-  const char* page_ = nullptr;
-  bool is_blocked_ = false;
-  bool has_word_ = false;
-};
-
-void Translation::AddHint(const Hint& hint, const std::string& flag) {
-  const std::string text = absl::StrReplaceAll(hint.text, {{"%", flag}});
-  if (!text.empty() && std::ranges::count(hints_, text) == 0) hints_.push_back(text);
-  if (page_ == nullptr) page_ = hint.page;
+  return lacks_dash ? std::optional("--" + word) : std::nullopt;
 }
 
-void Translation::Block(std::string mistake, const Hint& hint, const std::string& flag) {
-  mistake_ = std::move(mistake);
-  hints_.clear();
-  page_ = nullptr;
-  AddHint(hint, flag);
-  is_blocked_ = true;
-}
-
-void Translation::Explain(Failure* failure) const {
-  for (const std::string& hint : hints_) {
-    absl::StrAppend(&failure->fact, failure->fact.empty() ? "" : "; ", hint);
-  }
-  if (page_ != nullptr) failure->note = ManualLink(page_);
-}
-
-void Translation::TakeNext() {
-  const std::string& arg = args_[next_++];
-  if (LooksLikeFlag(arg) && arg != "--") return TakeFlag(arg);
-  const bool takes_arguments =
-      std::any_of(defs_.begin(), defs_.end(), std::mem_fn(&OptionDef::is_positional));
-  if (arg == "help" && !takes_arguments) {
-    Note("unexpected argument 'help'");
-    result_.emplace_back("--help");
-    return;
-  }
-  has_word_ = true;
-  for (const auto& [command, flag] : kFlagOfArgument) {
-    if (command != name_ || arg == "--") continue;
-    // A second value would silently replace the first one.
-    const auto has_flag = [wanted = flag](const std::string& each) {
-      return each.starts_with(wanted);
-    };
-    if (std::any_of(args_.begin(), args_.end(), has_flag) ||
-        std::any_of(result_.begin(), result_.end(), has_flag)) {
+// Appends `args` to `line` with each flag's equivalent, and describes these flags in `hints`.
+// Returns false if the user has to convert one of them.
+bool ReplaceFlags(const CommandDef& command, std::vector<OptionDef> defs, const Args& args,
+                  Args* line, Args* hints, Failure* failure) {
+  defs.insert(defs.end(), command.options.begin(), command.options.end());
+  bool is_complete = true;
+  bool is_value = false;
+  const auto dashes = std::find(args.begin(), args.end(), "--");
+  for (const std::string& arg : std::span(args.begin(), dashes)) {
+    const std::string flag = WithoutValue(arg);
+    const bool is_unknown = !is_value && LooksLikeFlag(arg) && FlagIn(defs, flag) == nullptr;
+    const auto meant =
+        is_unknown ? EquivalentOf(flag, command.text.name, defs, failure) : std::nullopt;
+    const OptionDef* const def =
+        is_value || !LooksLikeFlag(arg) ? nullptr : FlagIn(defs, meant.value_or(flag));
+    const bool takes_value = def != nullptr && !def->value.empty();
+    is_value = takes_value && flag == arg;
+    if (!meant) {
+      line->push_back(arg);
       continue;
     }
-    Note(absl::StrCat(flag, " is missing before '", arg.substr(0, arg.find("://")), "'"));
-    result_.emplace_back(flag);
+    if (failure->what.empty()) failure->what = "unknown flag '" + flag + "'";
+    if (meant->empty()) continue;
+    hints->push_back(absl::StrCat(flag, LooksLikeFlag(*meant) ? ": use " : ": ", *meant));
+    is_complete = is_complete && LooksLikeFlag(*meant) && (takes_value || flag == arg);
+    std::ranges::copy(Parts(*meant, ' '), std::back_inserter(*line));
+    if (flag != arg) line->push_back(arg.substr(flag.size() + 1));
   }
-  result_.push_back(arg);
-  while (arg == "--" && next_ < args_.size()) result_.push_back(args_[next_++]);
-}
-
-// As WrongFlag::meant.
-std::string Translation::MeantBy(const std::string& flag) {
-  if (FlagIn(defs_, flag) != nullptr) return flag;
-  const std::string word = flag.substr(std::min(flag.find_first_not_of('-'), flag.size()));
-  const std::string unknown = "unknown flag '" + flag + "'";
-  if (FlagIn(defs_, "--" + word) != nullptr) {
-    Note(unknown);
-    return "--" + word;
-  }
-  for (const WrongFlag& row : kWrongFlags) {
-    if (!IsOneOf(word, row.typed) && !IsOneOf(flag, row.typed)) continue;
-    if (row.commands != nullptr && !IsOneOf(name_, row.commands)) continue;
-    if (LooksLikeFlag(row.meant) && FlagIn(defs_, Parts(row.meant, ' ')[0]) == nullptr) continue;
-    Note(unknown);
-    AddHint(row.hint, flag);
-    if (std::string_view(row.meant) == "HELP") Block(unknown, row.hint, flag);
-    return row.meant;
-  }
-  return flag;
-}
-
-void Translation::TakeFlag(const std::string& arg) {
-  const size_t equals = arg.find('=');
-  const std::string flag = arg.substr(0, equals);
-  const size_t earlier_hints = hints_.size();
-  const Args meant = Parts(MeantBy(flag), ' ');
-  if (meant.empty() || is_blocked_) return;
-  const OptionDef* const def = FlagIn(defs_, meant[0]);
-  const bool is_argument = meant[0] == "NAME";
-  if (def == nullptr && !is_argument && meant[0] != "VALUE") return result_.push_back(arg);
-  const bool has_pattern = meant.back().ends_with('%');
-  if (def != nullptr && !has_pattern && (def->value.empty() || meant.size() > 1)) {
-    // Serf and Consul also take a switch as -flag=true and -flag=false.
-    const std::string suffix = arg.substr(flag.size());
-    if (suffix == "=false") return;
-    result_.insert(result_.end(), meant.begin(), meant.end());
-    if (suffix != "=true") result_.back() += suffix;
-    return;
-  }
-  if (def != nullptr) result_.push_back(meant[0]);
-  if (equals == std::string::npos && next_ == args_.size()) return;
-  std::string value = equals == std::string::npos ? args_[next_++] : arg.substr(equals + 1);
-  if (is_argument) result_.push_back(value);
-  if (def == nullptr) return;
-  if (meant.back().ends_with(":%")) {
-    int port = 0;
-    if (!absl::SimpleAtoi(value, &port) || port > UINT16_MAX) {
-      return Block("unknown flag '" + flag + "'", {"use % IP:PORT"}, meant[0]);
-    }
-    // In Consul, such a port disables the listener.
-    if (port <= 0) {
-      result_.pop_back();
-      hints_.resize(earlier_hints);
-      return AddHint({"this listener is disabled unless you set %"}, meant[0]);
+  for (size_t i = 1; i < line->size(); ++i) {
+    const OptionDef* const def = FlagIn(defs, (*line)[i - 1]);
+    for (const auto& [name, typed, meant] : kWrongValues) {
+      if (def != nullptr && def->value == name && IsOneOf((*line)[i], typed)) (*line)[i] = meant;
     }
   }
-  if (has_pattern) value.insert(0, meant.back(), 0, meant.back().size() - 1);
-  if (def->flag() == "--tag" && flag != "--tag" && value.find('=') == std::string::npos) {
-    // Consul writes metadata as KEY:VALUE, and its tags have no value.
-    const size_t colon = value.find(':');
-    if (colon == std::string::npos) {
-      return Block("unknown flag '" + flag + "'", {"use --tag KEY=VALUE; every tag has a value"},
-                   flag);
-    }
-    value[colon] = '=';
-  }
-  TakeValue(*def, std::move(value));
-}
-
-void Translation::TakeValue(const OptionDef& def, std::string value) {
-  for (const WrongValue& row : kWrongValues) {
-    if (def.value != row.value_name || !IsOneOf(value, row.typed)) continue;
-    Note(absl::StrCat("bad value for ", def.flag(), ": '", value, "'"));
-    value = row.meant;
-  }
-  result_.push_back(std::move(value));
+  line->insert(line->end(), dashes, args.end());
+  return is_complete;
 }
 
 // Where the command stands: after the global flags and their values.
@@ -576,28 +324,6 @@ size_t PlaceOfCommand(const Args& args, const std::vector<OptionDef>& globals) {
     at += has_value ? 2 : 1;
   }
   return std::min(at, args.size());
-}
-
-// In Serf and Consul a flag can select the action, as in `keys -list` and `watch -type=nodes`. This
-// moves such a flag and its value behind the command, which is at `at`, so that a phrase matches.
-void MoveActionFlag(size_t at, Args* words) {
-  for (size_t i = at + 1; i < words->size() && (*words)[i] != "--"; ++i) {
-    if (!LooksLikeFlag((*words)[i])) continue;
-    Args phrase = absl::StrSplit((*words)[i], absl::MaxSplits('=', 1));
-    const bool takes_next =
-        phrase.size() == 1 && i + 1 < words->size() && !LooksLikeFlag((*words)[i + 1]);
-    if (takes_next) phrase.push_back((*words)[i + 1]);
-    phrase.insert(phrase.begin(), (*words)[at]);
-    const auto matches = [&phrase](const WrongCommand& row) {
-      return MatchPhrase(phrase, row.typed) > 1;
-    };
-    if (std::ranges::none_of(kWrongCommands, matches)) continue;
-    const auto flag = words->begin() + static_cast<ptrdiff_t>(i);
-    words->erase(flag, flag + (takes_next ? 2 : 1));
-    words->insert(words->begin() + static_cast<ptrdiff_t>(at) + 1, phrase.begin() + 1,
-                  phrase.end());
-    return;
-  }
 }
 
 // One way to read the words where the command stands.
@@ -628,8 +354,8 @@ std::vector<Reading> ReadingsOf(std::span<const std::string> args,
 }
 
 Failure FailureOfRow(std::string what, const WrongCommand& row, std::string remedy) {
-  Failure failure{errors::kBadUsage, std::move(what), row.hint.text, std::move(remedy)};
-  if (row.hint.page != nullptr) failure.note = ManualLink(row.hint.page);
+  Failure failure{errors::kBadUsage, std::move(what), row.note, std::move(remedy)};
+  if (row.page != nullptr) failure.note = ManualLink(row.page);
   return failure;
 }
 
@@ -643,47 +369,47 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
     words.erase(words.begin());
     words.emplace_back("--help");
   }
-  const size_t place = PlaceOfCommand(words, globals);
-  MoveActionFlag(place, &words);
-  const auto at = words.begin() + static_cast<ptrdiff_t>(place);
+  // Global flags move behind the other flags, so that the command comes first.
+  const auto at = words.begin() + static_cast<ptrdiff_t>(PlaceOfCommand(words, globals));
+  std::rotate(words.begin(), at, std::find(at, words.end(), "--"));
+  Args names;
+  std::ranges::transform(words, std::back_inserter(names), WithoutValue);
   const bool has_secret = std::any_of(words.begin(), words.end(), IsSecretUrl);
   std::optional<Failure> fallback;
-  for (const Reading& reading : ReadingsOf({at, words.end()}, commands)) {
-    const auto end = at + static_cast<ptrdiff_t>(reading.length);
-    const std::string typed = absl::StrJoin(at, end, " ");
+  for (const auto& [length, command, row] : ReadingsOf(names, commands)) {
+    const std::string typed = absl::StrJoin(std::span(names).first(length), " ");
     const std::string unknown = "unknown command '" + typed + "'";
-    if (reading.command == nullptr) return FailureOfRow(unknown, *reading.row, "muster --help");
-    Args others(words.begin(), at);
-    others.insert(others.end(), end, words.end());
-    const Translation translation(*reading.command, globals, std::move(others));
-    const std::string name = reading.command->text.name;
-    Failure failure{errors::kBadUsage, translation.mistake(), "", "muster " + name + " --help"};
-    Args line = Parts(reading.row != nullptr ? reading.row->meant : name, ' ');
-    // A command or group of Muster is only wrong if another one takes the arguments.
-    const bool is_own = std::any_of(commands.begin(), commands.end(), [&](const CommandDef& def) {
-      return def.text.name == typed || def.group() == typed;
-    });
-    if (reading.row != nullptr) {
-      failure = FailureOfRow(is_own ? "'" + typed + "' does not take these arguments" : unknown,
-                             *reading.row, failure.remedy);
+    if (command == nullptr) return FailureOfRow(unknown, *row, "muster --help");
+    const Args others(words.begin() + static_cast<ptrdiff_t>(length), words.end());
+    const std::string name = command->text.name;
+    Failure failure{errors::kBadUsage, "", "", "muster " + name + " --help"};
+    Args line = Parts(row != nullptr ? row->meant : name, ' ');
+    // A command or group of Muster is only wrong if the row's command takes the arguments.
+    const bool is_guess =
+        row != nullptr && std::ranges::any_of(commands, [&](const CommandDef& def) {
+          return def.text.name == typed || def.group() == typed;
+        });
+    if (is_guess && (others.empty() || LooksLikeFlag(others[0]) || others[0] == "help")) continue;
+    if (is_guess && std::ranges::count(names, line.back()) > 0) continue;
+    if (row != nullptr) {
+      failure = FailureOfRow(is_guess ? "'" + typed + "' does not take these arguments" : unknown,
+                             *row, failure.remedy);
     }
-    if (failure.what.empty()) continue;
     if (line.back() == "--help") return failure;
-    translation.Explain(&failure);
-    const bool is_guess = is_own && reading.row != nullptr;
-    if (!fallback && !is_guess) {
-      fallback = failure;
-      if (reading.row != nullptr && failure.fact.empty()) {
-        fallback->fact = absl::StrCat("the equivalent in Muster is '", reading.row->meant, "'");
-      }
+    Args hints;
+    if (row != nullptr) {
+      hints.push_back(*row->note != '\0' ? row->note
+                                         : "the equivalent in Muster is '" + name + "'");
     }
-    if (translation.is_blocked() && !is_guess) return failure;
-    if (translation.is_blocked()) continue;
-    if (reading.row != nullptr && !reading.row->keeps_words && translation.has_word()) continue;
-    line.insert(line.end(), translation.result().begin(), translation.result().end());
-    if (has_secret || !accepts(line)) continue;
-    failure.remedy = "muster " + AsTyped(line);
-    return failure;
+    const bool is_complete = ReplaceFlags(*command, globals, others, &line, &hints, &failure);
+    if (failure.what.empty()) continue;
+    if (is_complete && names[length - 1] == words[length - 1] && !has_secret && accepts(line)) {
+      failure.remedy = "muster " + AsTyped(line);
+      return failure;
+    }
+    failure.fact = absl::StrJoin(hints, "; ");
+    if (!is_complete && !is_guess) return failure;
+    if (!fallback && !is_guess) fallback = failure;
   }
   return fallback;
 }

@@ -27,17 +27,16 @@ struct ForeignKeys {
 
 constexpr ForeignKeys kTopKeys[] = {
     {kSerfAndConsul, "node_name", "name", R"(write name = "web-1")"},
-    {kConsul, "datacenter", "cluster",
-     R"(write cluster = "dc1", or zone = "dc1" if several sites form one cluster)"},
+    {kConsul, "datacenter", "cluster", R"(write cluster = "dc1", and run one for each datacenter)"},
     {kConsul, "locality", "zone", R"(write zone = "a")"},
-    {kSerf, "bind", "bind", R"(write bind = "0.0.0.0:7946")"},
-    {kConsul, "bind_addr serf_lan", "bind", R"(write bind = "0.0.0.0:7946")"},
+    {kSerf, "bind", "bind", "write the same IP address and port in 'bind'"},
+    {kConsul, "bind_addr serf_lan", "bind", "write the same IP address in 'bind'"},
     {kConsul, "ports addresses", "bind",
-     "write IP:PORT in 'bind' for gossip, in 'http' for the API, and in 'dns' for DNS"},
+     "write the same IP addresses in 'bind', 'http' and 'dns'; HTTPS also needs 'tls-cert'"},
     {kSerf, "advertise", "advertise", R"(write advertise = "10.0.0.7")"},
     {kConsul, "advertise_addr advertise_addr_ipv4 advertise_addr_ipv6", "advertise",
      R"(write advertise = "10.0.0.7")"},
-    {kSerf, "interface", "advertise", R"(write advertise = "eth0")"},
+    {kSerf, "interface", "bind", "write the IP address of that interface in 'bind'"},
     {kSerfAndConsul, "start_join retry_join", "join", R"(write join = ["10.0.0.8", "db-1"])"},
     {kSerf, "retry_max_attempts", "join-timeout", R"(write a duration: join-timeout = "5m")"},
     {kConsul, "retry_max", "join-timeout", R"(write a duration: join-timeout = "5m")"},
@@ -56,16 +55,25 @@ constexpr ForeignKeys kTopKeys[] = {
     {kConsul, "encrypt", "key-file",
      R"(put the encryption key in a file, and write key-file = "/var/lib/muster/keys")"},
     {kConsul, "encrypt_verify_incoming encrypt_verify_outgoing", "encryption",
-     R"(write encryption = "accept" while some members have no encryption key)"},
+     R"(write encryption = "accept" only if both encrypt_verify keys are false)"},
     {kSerf, "rpc_addr", "http", R"(write http = "127.0.0.1:7980", or use the API socket)"},
     {kConsul, "client_addr", "http", R"(write http = "127.0.0.1:7980" and dns = "127.0.0.1:8600")"},
     {kConsul, "ui ui_config", "http", R"(write http = "127.0.0.1:7980" to serve the web UI)"},
-    {kConsul, "unix_sockets", "socket-group", R"(write socket-group = "muster")"},
-    {kSerf, "rpc_auth", "http-tokens", R"(write http-tokens = "/etc/muster/tokens")"},
+    {kConsul, "unix_sockets", "socket-group", "set 'socket-group' only if a group had access"},
+    {kSerf, "rpc_auth", "http-tokens",
+     R"(write http-tokens = "/etc/muster/tokens" and http-read = "token")"},
     {kConsul, "acl acl_master_token acl_token", "http-tokens",
-     R"(write http-tokens = "/etc/muster/tokens"; Muster has no ACL policies)"},
-    {kConsul, "acl_default_policy", "http-read", R"(write http-read = "token" to require a token)"},
-    {kConsul, "cert_file tls", "tls-cert", "set 'tls-cert' and 'tls-key' to PEM files"},
+     R"(write http-tokens = "/etc/muster/tokens" and http-read = "token"; )"
+     "every token can read everything, and DNS needs none"},
+    {kConsul, "acl_default_policy", "http-read",
+     R"(write http-read = "token"; DNS needs no token)"},
+    {kConsul, "cert_file tls", "tls-cert",
+     R"(set 'tls-cert', 'tls-key' and http-read = "token" for the API, and 'key-file' for gossip)"},
+    {kConsul, "verify_incoming verify_incoming_https http_config", "http-read",
+     R"(write http-read = "token" and set 'key-file', )"
+     "because Muster has no client certificates or rules for endpoints"},
+    {kConsul, "verify_incoming_rpc verify_outgoing verify_server_hostname auto_encrypt auto_config",
+     "key-file", "set 'key-file', which encrypts and authenticates all traffic between agents"},
     {kConsul, "key_file", "tls-key",
      "use 'tls-key' for the private TLS key, or 'key-file' for the gossip encryption keys"},
     {kConsul, "domain alt_domain", "dns-domain", R"(write dns-domain = ["consul"])"},
@@ -76,8 +84,9 @@ constexpr ForeignKeys kTopKeys[] = {
     {kConsul, "log_file", "log-file", R"(write log-file = "/var/lib/muster/muster.log")"},
     {kSerf, "event_handlers", "handler", "write a [[handler]] table for each script"},
     {kConsul, "watches", "handler",
-     "write a [[handler]] table for each watch, or use 'muster feed'"},
-    {kConsul, "service services", "service", "write a [[service]] table for each service"},
+     "write a [[handler]] table for each watch, or use 'muster feed exec:COMMAND'"},
+    {kConsul, "service services", "service",
+     R"(write a [[service]] table for each service, with check = "none" if it had no check)"},
     {kConsul, "check checks", "check", "set 'check' in the [[service]] table that it belongs to"},
 
     {kSerf, "discover mdns", "", "use 'join' or 'datastore', because Muster does not support mDNS"},
@@ -104,8 +113,8 @@ constexpr ForeignKeys kTopKeys[] = {
     {kConsul,
      "advertise_addr_wan serf_wan gossip_wan start_join_wan retry_join_wan retry_interval_wan "
      "retry_max_wan reconnect_timeout_wan translate_wan_addrs primary_datacenter primary_gateways "
-     "peering",
-     "", "remove it; to span several sites, run one cluster and set 'zone' on each host"},
+     "peering partition segment segments",
+     "", "run a separate cluster for each datacenter, partition or segment"},
     {kConsul, "connect config_entries enable_central_service_config xds", "",
      "remove it; Muster has no service mesh"},
     {kConsul, "enable_script_checks enable_local_script_checks", "",
@@ -114,14 +123,13 @@ constexpr ForeignKeys kTopKeys[] = {
      "let a resolver such as dnsmasq forward Muster's domain to the agent"},
     {kConsul,
      "acl_agent_token acl_datacenter acl_down_policy acl_ttl advertise_reconnect_timeout audit "
-     "auto_config auto_encrypt auto_reload_config ca_file ca_path cache check_output_max_size "
+     "auto_reload_config ca_file ca_path cache check_output_max_size "
      "check_update_interval default_query_time disable_anonymous_signature disable_host_node_id "
      "disable_keyring_file disable_remote_exec disable_update_check discard_check_output "
-     "discovery_max_stale enable_agent_tls_for_checks enable_debug http_config license_path limits "
-     "max_query_time node_id partition pid_file rpc segment segments server_name session_ttl_min "
+     "discovery_max_stale enable_agent_tls_for_checks enable_debug license_path limits "
+     "max_query_time node_id pid_file rpc server_name session_ttl_min "
      "tagged_addresses tls_cipher_suites tls_min_version ui_content_path ui_dir "
-     "use_streaming_backend verify_incoming verify_incoming_https verify_incoming_rpc "
-     "verify_outgoing verify_server_hostname",
+     "use_streaming_backend",
      "", "remove it"},
 };
 
@@ -129,10 +137,11 @@ constexpr ForeignKeys kServiceKeys[] = {
     {kConsul, "name", "name", R"(write name = "web")"},
     {kConsul, "port", "port", "write port = 8080"},
     {kConsul, "address", "address", R"(write address = "10.0.0.7")"},
-    {kConsul, "tags meta", "tags", R"(write tags = { version = "2" })"},
+    {kConsul, "tags", "tags", R"(write tags = ["primary"])"},
+    {kConsul, "meta", "tags", R"(write tags = ["version=2"], but note that DNS matches values)"},
     {kConsul, "weights", "weight", "write weight = 2"},
     {kConsul, "check checks", "check",
-     "write one 'check' and its options directly in the [[service]] table"},
+     R"(write check = ["tcp", "http:/ready"] and its options directly in the [[service]] table)"},
     {kConsul, "id", "", "remove it; a service instance is identified by its host, name and port"},
     {kConsul, "kind connect proxy", "", "remove it; Muster has no service mesh"},
     {kConsul, "enable_tag_override tagged_addresses socket_path namespace partition locality", "",
@@ -140,24 +149,27 @@ constexpr ForeignKeys kServiceKeys[] = {
 };
 
 constexpr ForeignKeys kCheckKeys[] = {
-    {kConsul, "http", "check", R"(write check = "http://localhost:8080/health")"},
-    {kConsul, "tcp", "check", R"(write check = "tcp", which connects to the service's port)"},
-    {kConsul, "args script script_args", "check", R"(write check = "exec:COMMAND")"},
+    {kConsul, "http", "check",
+     R"(write check = "URL" and check-status = "200,204,429"; use the final URL of a redirect)"},
+    {kConsul, "tcp", "check", R"(write check = "tcp:PORT", which uses the instance's address)"},
+    {kConsul, "args script script_args", "check",
+     R"(write check = "exec:COMMAND"; exit code 1 is a failure, not a warning)"},
     {kConsul, "interval", "every", R"(write every = "10s")"},
     {kConsul, "timeout", "check-timeout", R"(write check-timeout = "5s")"},
-    {kConsul, "failures_before_critical", "failures", "write failures = 3"},
+    {kConsul, "failures_before_critical", "failures",
+     "write the same number in 'failures', or 1 for 0"},
     {kConsul, "tls_skip_verify", "check-insecure", "write check-insecure = true"},
     {kConsul, "tls_server_name", "check-host", R"(write check-host = "web.example.com")"},
     {kConsul, "header", "check-host",
      R"(write check-host = "web.example.com" for the Host header; other headers cannot be set)"},
+    {kConsul, "grpc grpc_use_tls", "", "use the curl command in checks.md#grpc"},
     {kConsul,
-     "grpc grpc_use_tls h2ping h2ping_use_tls udp tcp_use_tls method body docker_container_id "
+     "h2ping h2ping_use_tls udp tcp_use_tls method body docker_container_id "
      "shell os_service",
      "", R"(run a command that performs the health check: check = "exec:COMMAND")"},
-    {kConsul, "ttl", "",
-     "use a 'check' that the agent runs, or start the service with 'muster run'"},
+    {kConsul, "ttl", "", "use an HTTP or exec: check, which also detects a frozen process"},
     {kConsul, "status", "", "remove it; to set the healthy HTTP statuses, use 'check-status'"},
-    {kConsul, "disable_redirects", "", "remove it; health checks never follow redirects"},
+    {kConsul, "disable_redirects", "", R"(write check-status = "200", so that a redirect fails)"},
     {kConsul,
      "id check_id name notes token service_id alias_node alias_service output_max_size "
      "success_before_passing failures_before_warning",

@@ -36,8 +36,8 @@ constexpr ForeignKeyCase kForeignKeyCases[] = {
     // Every key of Serf.
     {kTop, kSerf, "node_name", "name"},
     {kTop, kSerf, "role tags", "tags"},
-    {kTop, kSerf, "bind", "bind"},
-    {kTop, kSerf, "advertise interface", "advertise"},
+    {kTop, kSerf, "bind interface", "bind"},
+    {kTop, kSerf, "advertise", "advertise"},
     {kTop, kSerf, "encrypt_key keyring_file", "key-file"},
     {kTop, kSerf, "log_level", "log-level"},
     {kTop, kSerf, "rpc_addr", "http"},
@@ -67,12 +67,13 @@ constexpr ForeignKeyCase kForeignKeyCases[] = {
     {kTop, kConsul, "reconnect_timeout", "forget-after"},
     {kTop, kConsul, "node_meta", "tags"},
     {kTop, kConsul, "data_dir", "data-dir"},
-    {kTop, kConsul, "encrypt", "key-file"},
+    {kTop, kConsul, "encrypt verify_outgoing verify_incoming_rpc auto_encrypt", "key-file"},
     {kTop, kConsul, "encrypt_verify_incoming encrypt_verify_outgoing", "encryption"},
     {kTop, kConsul, "client_addr ui ui_config", "http"},
     {kTop, kConsul, "unix_sockets", "socket-group"},
     {kTop, kConsul, "acl", "http-tokens"},
-    {kTop, kConsul, "acl_default_policy", "http-read"},
+    {kTop, kConsul, "acl_default_policy verify_incoming verify_incoming_https http_config",
+     "http-read"},
     {kTop, kConsul, "cert_file tls", "tls-cert"},
     {kTop, kConsul, "key_file", "tls-key"},  // not key-file, which is spelled almost the same
     {kTop, kConsul, "domain alt_domain", "dns-domain"},
@@ -124,6 +125,22 @@ TEST(ForeignKeysTest, EachEquivalentOfATopLevelKeyExists) {
   for (const ForeignKeyCase& c : kForeignKeyCases) {
     EXPECT_TRUE(c.scope != kTop || known.contains(c.equivalent)) << c.equivalent;
   }
+}
+
+TEST(ForeignKeysTest, AHintKeepsTheRestrictionsOfTheOriginal) {
+  const auto remedy = [](KeyScope scope, const char* key) {
+    return FindKeyHint(scope, key).value_or(KeyHint()).remedy;
+  };
+  for (const char* key : {"rpc_auth", "acl", "tls", "verify_incoming", "http_config"}) {
+    EXPECT_THAT(remedy(kTop, key), HasSubstr(R"(http-read = "token")")) << key;
+  }
+  for (const char* key : {"bind", "bind_addr", "addresses"}) {
+    EXPECT_THAT(remedy(kTop, key), HasSubstr("the same IP address")) << key;
+  }
+  EXPECT_THAT(remedy(kTop, "datacenter"), HasSubstr("one for each datacenter"));
+  EXPECT_THAT(remedy(kTop, "encrypt_verify_incoming"), HasSubstr("only if both"));
+  EXPECT_THAT(remedy(kCheck, "http"), HasSubstr("check-status"));
+  EXPECT_THAT(remedy(kCheck, "tcp"), HasSubstr("tcp:PORT"));
 }
 
 TEST(ForeignKeysTest, OtherKeysGetNoHint) {
