@@ -296,7 +296,10 @@ ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   for (const std::string& flag : line.repeated) {
-    output.Talk("warning: " + flag + " is repeated; only its last value is used");
+    const bool takes_list = flag == "--check" && line.command.word() == "run";
+    output.Talk(
+        "warning: " + flag + " is repeated; only its last value is used" +
+        (takes_list ? R"(; for several checks, write --check '["tcp", "http:/ready"]')" : ""));
   }
   if (!line.command.keeps_signals) OnSignal(SIGINT, ExitAtInterrupt);
   if (line.command.keeps_signals && line.global.timeout_given) {

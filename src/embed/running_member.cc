@@ -10,6 +10,7 @@
 #include "src/base/status_macros.h"
 #include "src/member/common/config.h"
 #include "src/member/common/error_codes.h"
+#include "src/member/filters/syntax.h"
 #include "src/member/model/cluster_keys.h"
 #include "src/member/model/service_directory.h"
 #include "src/member/services/service_set.h"
@@ -232,7 +233,7 @@ absl::Status RunningMember::Offer(const std::string& service,
   MUSTER_ASSIGN_OR_RETURN(order.ip, address ? model::ParseServiceIp(*address)
                                             : OnlyIpOf(services.FindKeys(order.name, order.port)));
   order.tags =
-      tags ? member::ReadServiceTags(*tags) : services.FindOrder(order.key()).value_or(order).tags;
+      tags ? filters::ReadServiceTags(*tags) : services.FindOrder(order.key()).value_or(order).tags;
   if (!status) {
     if (!services.FindOrder(order.key())) {
       return Error(errors::kNoSuchService, "this member does not offer " + service,

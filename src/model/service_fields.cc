@@ -23,7 +23,8 @@ constexpr ServiceField kServiceFields[] = {
      "IP address of the service, or an interface such as eth0; default: the agent's address"},
     // The API has no default check, and rejects commands.
     {"check", &ServiceAttributes::check, kCheck, kAlsoApi, nullptr, "CHECK",
-     "health check: tcp (default), http:/PATH, https:/PATH, a full URL, or exec:COMMAND"},
+     "health check: tcp (default), http:/PATH, https:/PATH, a full URL, exec:COMMAND, tcp:PORT, "
+     R"(none, or a list that must all pass, such as '["tcp", "http:/ready"]')"},
     {"check-host", &CheckOptions::host, kCheck, kAlsoApi, "0.10.0", "NAME",
      "Host header of the health check, and the name that the certificate must match"},
     // The API takes the PEM text instead of a path.

@@ -24,6 +24,14 @@ std::vector<std::string> TagValuesOf(const api::ServiceInstance& service) {
   return values;
 }
 
+std::vector<std::string> PlainTagsOf(const api::ServiceInstance& service) {
+  std::vector<std::string> keys;
+  for (const auto& [key, value] : service.tags) {
+    if (value.empty()) keys.push_back(absl::AsciiStrToLower(key));
+  }
+  return keys;
+}
+
 // HAProxy divides the weight of an SRV record by 256.
 uint16_t SrvWeight(uint16_t weight, bool service_has_weights) {
   if (!service_has_weights) return 1;
@@ -151,6 +159,7 @@ void NameTable::ChangeServices(const api::ServiceSet& before, const api::Service
       server->is_shown = is_shown;
       server->weight = service.weight;
       server->tag_values = TagValuesOf(service);
+      server->plain_tags = PlainTagsOf(service);
       server->status = is_shown ? service.status : api::ServiceStatus::kDown;
     });
   };
@@ -167,7 +176,10 @@ void NameTable::ChangeServices(const api::ServiceSet& before, const api::Service
 void NameTable::SetKept(const api::KeptServer& kept, bool is_listed) {
   ChangeServer(kept.instance, [&](Server* server) {
     server->is_kept = is_listed;
-    if (is_listed) server->tag_values = TagValuesOf(kept.instance);
+    if (is_listed) {
+      server->tag_values = TagValuesOf(kept.instance);
+      server->plain_tags = PlainTagsOf(kept.instance);
+    }
     server->address = kept.member_address;
     server->zone = kept.member_zone;
   });
@@ -216,10 +228,15 @@ NameTable::Candidate NameTable::CandidateOf(const Key& key, const Server& server
 }
 
 void NameTable::Gather(const Servers& servers, std::string_view tag) {
+  // A value takes precedence over a plain tag, even if its instance is down.
+  const bool is_value = !tag.empty() && std::ranges::any_of(servers, [tag](const auto& each) {
+    return std::ranges::count(each.second.tag_values, tag) > 0;
+  });
   uint64_t best = lowest_rank();
   for (const auto& [key, server] : servers) {
     if (server.rank < best) continue;
-    if (!tag.empty() && std::ranges::count(server.tag_values, tag) == 0) continue;
+    const auto& words = is_value ? server.tag_values : server.plain_tags;
+    if (!tag.empty() && std::ranges::count(words, tag) == 0) continue;
     const Candidate next = CandidateOf(key, server);
     if (!next.instance.address.WithPort(0).is_set()) continue;
     if (std::exchange(best, server.rank) < server.rank) candidates_.clear();
@@ -248,7 +265,8 @@ bool NameTable::HasTagBelow(const Servers& servers, std::string_view tag) const 
   };
   return std::ranges::any_of(servers, [&](const auto& each) {
     return each.second.rank >= lowest_rank() &&
-           std::ranges::any_of(each.second.tag_values, is_below);
+           (std::ranges::any_of(each.second.tag_values, is_below) ||
+            std::ranges::any_of(each.second.plain_tags, is_below));
   });
 }
 

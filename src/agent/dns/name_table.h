@@ -72,6 +72,7 @@ class NameTable : public dns::Names {
   static constexpr uint64_t kUp = UINT64_MAX;
   struct Server {
     std::vector<std::string> tag_values;  // in lower case
+    std::vector<std::string> plain_tags;  // the keys that have no value, in lower case
     Address address;                      // of its member, unless that speaks for it
     std::string zone;                     // of its member, in case that is unknown
     api::ServiceStatus status = api::ServiceStatus::kDown;

@@ -102,7 +102,7 @@ std::vector<std::string> FindIneffectiveSettings(const Config& config, const Set
     if (!config.services[i].check.empty()) continue;
     warnings.push_back("[[service]] " + config.services[i].place.Short(i) +
                        " is never up, because its health check is empty; write check = \"tcp\", or "
-                       "check = \"exec:true\" for a service that is always up");
+                       "check = \"none\" for a service that is always up");
   }
   for (size_t i = 0; i < settings.handlers.size(); ++i) {
     const HandlerSettings& handler = settings.handlers[i];

@@ -19,6 +19,7 @@
 #include "src/base/strings.h"
 #include "src/base/user_text.h"
 #include "src/member/common/start_failure.h"
+#include "src/runtime/checks/check_target.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/program_check.h"
 #include "src/store/datastore/presence_factory.h"
@@ -109,12 +110,14 @@ std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
   }
   constexpr std::string_view kExec = "exec:";
   for (size_t i = 0; i < config.services.size(); ++i) {
-    const std::string& text = config.services[i].check;
-    if (!text.starts_with(kExec)) continue;
-    const std::string word = text.substr(0, text.find_first_of(" \t\n;|&<>")).substr(kExec.size());
-    // What the shell makes of other words, only the shell knows.
-    if (word.find_first_of("$`*?[~\\'\"") == word.npos)
-      check("service", config.services[i].place.Short(i), word);
+    for (const std::string& text : runtime::SplitChecks(config.services[i].check)) {
+      if (!text.starts_with(kExec)) continue;
+      const std::string word =
+          text.substr(0, text.find_first_of(" \t\n;|&<>")).substr(kExec.size());
+      // What the shell makes of other words, only the shell knows.
+      if (word.find_first_of("$`*?[~\\'\"") == word.npos)
+        check("service", config.services[i].place.Short(i), word);
+    }
   }
   return broken;
 }

@@ -20,6 +20,7 @@
 #include "src/base/strings.h"
 #include "src/dns/settings.h"
 #include "src/member/common/start_failure.h"
+#include "src/runtime/checks/check_target.h"
 #include "src/store/datastore/presence_factory.h"
 
 namespace muster::agent {
@@ -318,8 +319,10 @@ void HideValuesOfTables(const Config& config, std::vector<absl::Status>* problem
     const member::ServiceConfig& service = config.services[i];
     // A wrong folder can have 300,000 of them.
     if (!bad_tables.contains("[[service]], " + service.place.Short(i))) continue;
-    absl::StrAppend(&values, " ", service.port, " ", service.check, " ", service.every, " ",
-                    service.failures);
+    absl::StrAppend(&values, " ", service.port, " ", service.every, " ", service.failures);
+    for (const std::string& check : runtime::SplitChecks(service.check)) {
+      absl::StrAppend(&values, " ", check);
+    }
     for (const auto& [key, text] : service.attributes) {
       if (key != "check-host") absl::StrAppend(&values, " ", text);
     }

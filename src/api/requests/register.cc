@@ -2,6 +2,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,7 @@
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/member/filters/syntax.h"
 #include "src/model/service_fields.h"
 #include "src/model/service_key.h"
 
@@ -153,12 +155,36 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
   return absl::OkStatus();
 }
 
+// `check` and `tags` can also be arrays of strings. ServiceRequest keeps their original types,
+// because generated clients depend on those.
+absl::StatusOr<ServiceRequest> ReadServiceRequest(const std::string& body) {
+  MUSTER_ASSIGN_OR_RETURN(Json json,
+                          ParseJson(body.empty() ? "{}" : body, model::kRequestValuesMax));
+  const auto is_list = [&json](const char* key) {
+    return json.contains(key) && json[key].is_array();
+  };
+  for (const char* const key : {"check", "tags"}) {
+    if (!is_list(key) || std::ranges::all_of(json[key], &Json::is_string)) continue;
+    return Error(errors::kBadField,
+                 absl::StrCat("each item of the field '", key, "' must be a string"),
+                 R"(write lists as in {"check": ["tcp", "http:/ready"], "tags": ["primary"]})");
+  }
+  if (is_list("check")) {
+    const Json list = json["check"];
+    const bool is_single = list.size() == 1 && !list[0].get_ref<const std::string&>().empty();
+    json["check"] = is_single ? list[0] : Json(DumpJson(list));
+  }
+  std::vector<std::string> tags;
+  if (is_list("tags")) ReadJson(std::exchange(json["tags"], Json::object()), &tags);
+  MUSTER_ASSIGN_OR_RETURN(ServiceRequest request, ReadRequestOf<ServiceRequest>(json));
+  if (!tags.empty()) request.tags = filters::ReadServiceTags(tags);
+  return request;
+}
+
 // `holds`: a program describes itself, so no check or weight of an earlier owner counts.
 absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& call, bool holds,
                                  bool updates) {
-  const std::string& body = call.request().body;
-  MUSTER_ASSIGN_OR_RETURN(const auto request,
-                          ReadRequest<ServiceRequest>(body.empty() ? "{}" : body));
+  MUSTER_ASSIGN_OR_RETURN(const auto request, ReadServiceRequest(call.request().body));
   // Programs that hold a service must never reach another one.
   MUSTER_ASSIGN_OR_RETURN(
       const ServiceKey key,

@@ -63,8 +63,9 @@ void Health::WarnOfSilence(const runtime::CheckResult& result) {
   if ((has_warned_ && !awaits_listener_) || uv_now(loop_) - looked_ms_ < patience) return;
   looked_ms_ = uv_now(loop_);
   Error cause = FindCause(result);
-  const bool has_url = plan_->check.server.is_set();  // then the check does not go to where_
-  if (cause.ok() && !has_url) {
+  const runtime::CheckTarget& check = plan_->check.parts()[result.part];
+  const bool goes_elsewhere = check.server.is_set() || check.port != 0;  // than to where_
+  if (cause.ok() && !goes_elsewhere) {
     cause = runtime::FindListenerFault(
         runtime::Listeners::OfThisHost(), where_, runtime::IsLocalIp(where_),
         plan_->ip.is_set() ? runtime::AddressOf::kService : runtime::AddressOf::kHost);
@@ -72,19 +73,22 @@ void Health::WarnOfSilence(const runtime::CheckResult& result) {
   awaits_listener_ = cause.Is(errors::kNoListener);
   if (std::exchange(has_warned_, true) && !cause.Is(errors::kListensElsewhere)) return;
   if (awaits_listener_) {
-    cause.remedy = "wait if the program is still starting, or correct the port in --service";
+    cause.remedy = "wait if the program is still starting, or correct the port in ";
+    cause.remedy += check.port != 0 ? "--check" : "--service";
   }
-  const bool is_http = plan_->check.kind == runtime::CheckTarget::Kind::kHttp;
+  const std::string text = runtime::SplitChecks(plan_->check_text)[result.part];
+  const bool is_http = check.kind == runtime::CheckTarget::Kind::kHttp;
   Warn(plan_->service + " is not up yet: the health check '" +
-           (is_http ? WithoutSecrets(plan_->check_text) : plan_->check_text) +
-           (has_url ? "'" : "' at " + where_.ToString()) + " reports '" + result.reason + "'",
+           (is_http ? WithoutSecrets(text) : text) +
+           (goes_elsewhere ? "'" : "' at " + where_.ToString()) + " reports '" + result.reason +
+           "'",
        cause, result);
 }
 
 Error Health::FindCause(const runtime::CheckResult& result) const {
   const Error cause =
       runtime::FindCause(plan_->check, where_, result, runtime::Listeners::OfThisHost);
-  if (!plan_->ip.is_set() && !cause.ok() && !plan_->check.server.is_set() &&
+  if (!plan_->ip.is_set() && !cause.ok() && !plan_->check.parts()[result.part].server.is_set() &&
       !runtime::IsLocalIp(where_) && result.kind == runtime::CheckResult::Kind::kRefused) {
     return cause.WithRemedy(
         "if other hosts can reach this container, add --address with its interface, such as "

@@ -18,6 +18,7 @@
 #include "src/cli/common/command.h"
 #include "src/cli/common/error_codes.h"
 #include "src/member/common/host_facts.h"
+#include "src/member/filters/syntax.h"
 #include "src/member/services/service_set.h"
 
 namespace muster::cli {
@@ -109,10 +110,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
     return BadValue("--service", options.service,
                     "it must consist of a name and the port that the program listens on", kExample);
   }
-  Result<api::StringMap> tags = ReadTagWords(options.tags);
-  if (!tags.ok()) return tags.failure();
-  plan.tags = *std::move(tags);
-  std::sort(plan.tags.begin(), plan.tags.end());
+  plan.tags = filters::ReadServiceTags(options.tags);
   const std::string name = plan.service.substr(0, plan.service.rfind(':'));
   if (const absl::Status valid = member::CheckService(name, plan.port, plan.tags); !valid.ok()) {
     return Failure(ExitCode::kUsage,
@@ -138,7 +136,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
     return Failure(ExitCode::kUsage, Error::Of(valid).During("bad value for --check"));
   }
   plan.check = *std::move(check);
-  plan.check.has_own_address = plan.ip.is_set();
+  plan.check.SetService(name, plan.ip.is_set());
   plan.every = options.every.value_or(plan.attributes.every);
   if (plan.every < model::kEveryMin) {
     return Failure{errors::kBadUsage, "bad value for --every: " + FormatDuration(plan.every), "",

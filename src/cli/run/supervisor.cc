@@ -62,7 +62,9 @@ std::vector<OptionDef> RunDefs(RunOptions* values) {
                 "how long to wait for processes that outlive the command, before they are killed; "
                 "1s to 24h; default: 1m",
                 SpanSetter(&values->stop_timeout)}});
-  defs.push_back({"--tag", "K=V", "set a tag on the service; can be repeated", &values->tags});
+  defs.push_back({"--tag", "K=V",
+                  "set a tag on the service; the value is optional; can be repeated",
+                  &values->tags});
   return defs;
 }
 

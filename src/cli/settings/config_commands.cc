@@ -22,6 +22,7 @@
 #include "src/cli/settings/config_folder.h"
 #include "src/member/services/service_settings.h"
 #include "src/model/service_fields.h"
+#include "src/runtime/checks/check_target.h"
 
 namespace muster::cli {
 namespace {
@@ -80,12 +81,15 @@ Setting SettingOf(const agent::HandlerConfig& handler) {
 
 Setting SettingOf(const member::ServiceConfig& service) {
   Setting setting{"service", Json::object(), "[[service]]", "file " + service.place.file};
+  const std::vector<std::string> checks = runtime::SplitChecks(service.check);
+  const bool is_single = checks.size() == 1;
   setting.toml += "\nname = " + ToToml(service.name) + "\nport = " + ToToml(service.port) +
-                  "\ncheck = " + ToToml(service.check) + "\nevery = " + ToToml(service.every);
+                  "\ncheck = " + (is_single ? ToToml(checks[0]) : ToToml(checks)) +
+                  "\nevery = " + ToToml(service.every);
   if (!service.tags.empty()) setting.toml += "\ntags = " + ToToml(service.tags);
   setting.value = {{"name", service.name},
                    {"port", service.port},
-                   {"check", service.check},
+                   {"check", is_single ? Json(checks[0]) : Json(checks)},
                    {"every", service.every},
                    {"tags", service.tags}};
   const auto add = [&setting](const std::string& key, const std::string& value, bool is_switch) {

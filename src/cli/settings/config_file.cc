@@ -286,6 +286,10 @@ bool FillSlots(const toml::table& table, const std::vector<Slot>& slots, const s
       continue;
     }
     ConfigItem item;
+    if (name == "check" && node.is_array() && Fill(node, &item)) {
+      *found->text = api::DumpJson(item.values);  // see runtime::SplitChecks()
+      continue;
+    }
     const bool fits =
         found->table.empty() && Fill(node, &item) && (found->list != nullptr || !item.is_list);
     if (!fits) {

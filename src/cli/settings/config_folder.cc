@@ -23,6 +23,7 @@
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/failure.h"
 #include "src/cli/settings/config_trust.h"
+#include "src/runtime/checks/check_target.h"
 
 namespace muster::cli {
 namespace {
@@ -150,7 +151,7 @@ bool RemoveAssembled(const ConfigFile& config, const ConfigSource& source,
 
 void RemoveUntrustedCommands(const ConfigSource& config, ConfigFile* part) {
   const auto runs_command = [](const member::ServiceConfig& service) {
-    return service.check.starts_with("exec:");
+    return runtime::RunsCommand(service.check);
   };
   if (part->handlers.empty() && std::ranges::none_of(part->services, runs_command)) return;
   const std::optional<UntrustedEntry> entry = FindUntrustedEntry(config, part->source);

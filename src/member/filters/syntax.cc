@@ -107,6 +107,17 @@ TagCondition ParseTag(std::string_view text) {
   return {is_negated ? key.substr(0, equals - 1) : key, text.substr(equals + 1), is_negated};
 }
 
+std::vector<std::pair<std::string, std::string>> ReadServiceTags(
+    const std::vector<std::string>& texts) {
+  std::vector<std::pair<std::string, std::string>> tags;
+  for (const std::string& tag : texts) {
+    const size_t equals = std::min(tag.find('='), tag.size());
+    tags.emplace_back(tag.substr(0, equals), tag.substr(std::min(equals + 1, tag.size())));
+  }
+  std::sort(tags.begin(), tags.end());
+  return tags;
+}
+
 std::vector<std::string_view> SplitGlobs(std::string_view text) {
   std::vector<std::string_view> globs;
   bool is_in_brackets = false;

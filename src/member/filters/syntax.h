@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 // The syntax of tag and name filters, shared by the commands, the API, handlers and the library.
@@ -20,6 +21,11 @@ struct TagCondition {
 bool IsTagKey(std::string_view key);
 // Only a valid key can be negated, so that a malformed filter selects nothing, not everything.
 TagCondition ParseTag(std::string_view text);
+
+// The tags of a registration, sorted. Each text is KEY=VALUE, or KEY for an empty value.
+// CheckService() validates the result.
+std::vector<std::pair<std::string, std::string>> ReadServiceTags(
+    const std::vector<std::string>& texts);
 
 // Splits a list of globs at each comma that is not between brackets.
 std::vector<std::string_view> SplitGlobs(std::string_view text);

@@ -112,7 +112,13 @@ void OwnServices::Start(const std::vector<ServiceSettings>& configured, const Sa
   }
   maintenance_ = Maintenance(saved.maintenance);
   for (const ServiceSettings& each : configured) EndMaintenanceOfUser(each.order.key());
-  for (const SavedServices::Entry& entry : saved.services) Restore(entry, is_same_run);
+  // An instance that was registered again during a rollback has two entries. The first one that is
+  // restored wins, and that must be the one that the older agent could read.
+  for (const bool is_unknown : {false, true}) {
+    for (const SavedServices::Entry& entry : saved.services) {
+      if (runtime::IsUnknownToOlderAgents(entry.check) == is_unknown) Restore(entry, is_same_run);
+    }
+  }
   for (auto& [key, own] : services_) BeginCheck(key, &own);
   AwaitHolders();
   if (!services_.empty()) Changed(false);
@@ -147,7 +153,7 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
   if (is_of_file && owner != static_cast<size_t>(Owner::kConfig)) return;
   if (is_configured && known->second.order.check != entry.check) return;
-  if (!is_configured && entry.check.starts_with("exec:")) {
+  if (!is_configured && runtime::RunsCommand(entry.check)) {
     return LogDropped(TextOf(order),
                       "its health check is a command that is not in the config file");
   }
@@ -243,6 +249,8 @@ SavedServices OwnServices::saved() const {
     for (const model::ServiceField& field : model::ServiceFields()) {
       if (field.since != nullptr && values.contains(field.json_key())) entry.is_extended = true;
     }
+    // Older agents preserve an entry that they reject, but only in services.json.
+    if (runtime::IsUnknownToOlderAgents(order.check)) entry.is_extended = false;
     saved.services.push_back(std::move(entry));
   }
   saved.unread = unread_;
@@ -279,9 +287,10 @@ size_t OwnServices::CountOwn() const {
 }
 
 absl::Status OwnServices::CheckFromApi(const Order& order) const {
-  if (order.check.starts_with("exec:")) {
+  for (const std::string& check : runtime::SplitChecks(order.check)) {
+    if (!runtime::RunsCommand(check)) continue;
     return Error(errors::kBadCheck,
-                 absl::StrCat("check '", order.check.substr(0, 100),
+                 absl::StrCat("check '", check.substr(0, 100),
                               "' is a command, and the agent runs commands only for a [[service]] "
                               "of its config file"),
                  "write tcp, http:/PATH or https:/PATH, or use 'muster run --check'");
@@ -551,7 +560,7 @@ void OwnServices::BeginCheck(const Key& key, Own* own) {
   runtime::CheckTarget target =
       *runtime::ParseCheck(own->order.check, own->order.check_options, own->source());
   if (own->order.failures != 0) target.failures = own->order.failures;
-  target.has_own_address = key.ip.is_set();
+  target.SetService(key.name, key.ip.is_set());
   own->check = std::make_unique<runtime::ServiceCheck>(
       options_.loop, std::move(target), Where(key), own->order.every,
       [this, key](const runtime::CheckResult& result) { HandleResult(key, result); });
@@ -602,8 +611,9 @@ void OwnServices::LogStatus(const Own& own) {
     const Error cause = FindCause(own);
     if (!cause.ok()) line.Add("cause", cause.code).Add("detail", cause.fact);
     if (!cause.remedy.empty()) line.Add("try", cause.remedy);
+    const std::string& command = own.check->target().parts()[own.result->part].text;
     const std::string output =
-        runtime::PlainLine(runtime::WithoutArguments(own.result->output, own.check->target().text));
+        runtime::PlainLine(runtime::WithoutArguments(own.result->output, command));
     if (!output.empty()) line.Add("output", output);
     if (own.result->lacks_datastore) line.Add("note", runtime::kDatastoreWithheld);
   }

@@ -169,8 +169,11 @@ absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags
   const wire::Attributes attributes = AttributesOf(name, port, tags);
   const wire::AttributesFault fault = wire::FindFault(attributes);
   if (fault == wire::AttributesFault::kNone) return absl::OkStatus();
-  return Error(errors::kBadService,
-               absl::StrCat("service '", ToAbsl(name), "': ", wire::CheckAttributes(attributes)),
+  const auto twice = std::ranges::adjacent_find(tags, {}, &wire::Tags::value_type::first);
+  const std::string fact = fault == wire::AttributesFault::kTagOrder && twice != tags.end()
+                               ? "the tag '" + twice->first + "' is given twice"
+                               : wire::CheckAttributes(attributes);
+  return Error(errors::kBadService, absl::StrCat("service '", ToAbsl(name), "': ", fact),
                RemedyForService(fault));
 }
 

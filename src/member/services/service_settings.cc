@@ -12,6 +12,7 @@
 #include "src/base/status_macros.h"
 #include "src/member/common/config.h"
 #include "src/member/common/user_files.h"
+#include "src/member/filters/syntax.h"
 #include "src/member/services/error_codes.h"
 #include "src/member/services/service_set.h"
 #include "src/model/error_codes.h"
@@ -44,7 +45,7 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
   MUSTER_RETURN_IF_ERROR(read);
   order.check_options.ca = FromUserFolder(order.check_options.ca);
   order.is_configured = true;
-  order.tags = ReadServiceTags(config.tags);
+  order.tags = filters::ReadServiceTags(config.tags);
   MUSTER_RETURN_IF_ERROR(CheckOrder(order, runtime::CheckSource::kConfigFile));
   if (!order.check_options.ca.empty()) {
     MUSTER_RETURN_IF_ERROR(
@@ -54,16 +55,6 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
 }
 
 }  // namespace
-
-wire::Tags ReadServiceTags(const std::vector<std::string>& texts) {
-  wire::Tags tags;
-  for (const std::string& tag : texts) {
-    const size_t equals = std::min(tag.find('='), tag.size());
-    tags.emplace_back(tag.substr(0, equals), tag.substr(std::min(equals + 1, tag.size())));
-  }
-  std::sort(tags.begin(), tags.end());
-  return tags;
-}
 
 absl::Status CheckOrder(const Order& order, runtime::CheckSource source) {
   MUSTER_RETURN_IF_ERROR(CheckService(order.name, order.port, order.tags));
@@ -76,8 +67,8 @@ absl::Status CheckOrder(const Order& order, runtime::CheckSource source) {
     return Error(errors::kBadCheck,
                  absl::StrCat("the health check has ", order.check.size(),
                               " bytes, and the limit is ", kCheckBytesMax),
-                 order.check.starts_with("exec:") ? "move the command into a script"
-                                                  : "shorten the health check");
+                 runtime::RunsCommand(order.check) ? "move the command into a script"
+                                                   : "shorten the health check");
   }
   MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check, order.check_options, source).status());
   if (order.every >= model::kEveryMin && order.every <= model::kEveryMax) return absl::OkStatus();

@@ -21,9 +21,6 @@ struct ServiceSettings {
   model::ServiceDirectory::Order order;
 };
 
-// Each text is K=V. CheckOrder() judges them.
-wire::Tags ReadServiceTags(const std::vector<std::string>& texts);
-
 // kBadService or kBadCheck: a value is wrong.
 absl::Status CheckOrder(const model::ServiceDirectory::Order& order, model::CheckSource source);
 

@@ -168,6 +168,7 @@ Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_l
 
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
                 const std::function<Listeners()>& listeners) {
+  if (!target.list.empty()) return FindCause(target.list[result.part], where, result, listeners);
   if (!result.cause.ok() && result.kind != CheckResult::Kind::kTimedOut) return result.cause;
   const Address& dialed = result.dialed.is_set() ? result.dialed : where;
   const AddressOf owner = target.server.is_set()   ? AddressOf::kUrl

@@ -29,8 +29,9 @@ struct CheckResult {
   int number = 0;
   std::string output = {};       // the end of a command's output; it can hold secrets
   Error cause = {};              // if the check itself has found it
-  Address dialed = {};           // by an HTTP check that could not connect
+  Address dialed = {};           // by an HTTP or tcp:PORT check that could not connect
   bool lacks_datastore = false;  // as in ProgramRun::Result
+  uint8_t part = 0;              // which of CheckTarget::parts() has failed
 };
 
 }  // namespace muster::runtime

@@ -14,6 +14,7 @@
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/model/error_codes.h"
+#include "src/model/json.h"
 #include "src/model/service_fields.h"
 #include "src/runtime/checks/ca_certificates.h"
 #include "src/runtime/checks/listeners.h"
@@ -24,6 +25,7 @@ namespace muster::runtime {
 namespace {
 
 constexpr std::string_view kExec = "exec:";
+constexpr std::string_view kTcpPort = "tcp:";
 constexpr size_t kHostNameBytesMax = 253;
 constexpr size_t kQuotedBytesMax = 100;
 
@@ -114,6 +116,14 @@ const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
 // Returns the remedy if the text is wrong, or null.
 const char* ReadCheckText(std::string_view text, CheckTarget* target) {
   if (text == "tcp") return nullptr;
+  if (text == "none") {
+    target->kind = CheckTarget::Kind::kNone;
+    return nullptr;
+  }
+  if (text.starts_with('[')) {
+    return R"(write a list of double-quoted strings, such as ["tcp", "http:/ready"]; in a shell, )"
+           "put single quotes around the list";
+  }
   if (text.starts_with(kExec) && text.size() > kExec.size()) {
     target->kind = CheckTarget::Kind::kExec;
     target->text = text.substr(kExec.size());
@@ -122,10 +132,48 @@ const char* ReadCheckText(std::string_view text, CheckTarget* target) {
   const std::string scheme = absl::AsciiStrToLower(std::string(text.substr(0, text.find(':') + 1)));
   target->has_tls = scheme == "https:";
   if (target->has_tls || scheme == "http:") return ReadWebCheck(text.substr(scheme.size()), target);
-  if (scheme == "tcp:") return "write only tcp: the check uses the port of the service";
+  if (text.starts_with(kTcpPort)) {
+    const std::string port(text.substr(kTcpPort.size()));
+    target->port = static_cast<uint16_t>(NumberUpTo(UINT16_MAX, port));
+    if (target->port != 0) return nullptr;
+    return "write tcp, or add only a port from 1 to 65535, such as tcp:9000; the check connects to "
+           "the address of the service";
+  }
   return target->source == CheckSource::kApi
-             ? "write tcp, http:/PATH, https:/PATH or a URL"
-             : "write tcp, http:/PATH, https:/PATH, a URL or exec:COMMAND";
+             ? "write tcp, http:/PATH, https:/PATH, tcp:PORT, none or a URL"
+             : "write tcp, http:/PATH, https:/PATH, a URL, tcp:PORT, none or exec:COMMAND";
+}
+
+absl::Status ReadCheckList(std::string_view text, CheckTarget* target) {
+  const std::vector<std::string> texts = SplitChecks(text);
+  if (texts.empty()) {
+    return Error(errors::kBadCheck, "the list of health checks is empty",
+                 R"(add a check such as "tcp", or "none" for a service that is always up)");
+  }
+  if (texts.size() > CheckTarget::kListMax) {
+    return Error(errors::kBadCheck,
+                 absl::StrCat("the service has ", texts.size(), " health checks, and the limit is ",
+                              CheckTarget::kListMax),
+                 "remove some of them, or combine them in one endpoint or script");
+  }
+  const bool is_list = texts.size() > 1;
+  if (is_list) {
+    target->kind = CheckTarget::Kind::kList;
+    target->list = std::vector<CheckTarget>(texts.size());
+  }
+  for (size_t i = 0; i < texts.size(); ++i) {
+    CheckTarget& part = is_list ? target->list[i] : *target;
+    part.source = target->source;
+    if (const char* const remedy = ReadCheckText(texts[i], &part)) {
+      return Error(errors::kBadCheck, QuotedSetting(texts[i]) + " is not a valid health check",
+                   remedy);
+    }
+    if (is_list && part.kind == CheckTarget::Kind::kNone) {
+      return Error(errors::kBadCheck, "'none' cannot be combined with other health checks",
+                   "remove it from the list");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& target) {
@@ -135,7 +183,11 @@ absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& t
                  absl::StrCat("remove it, or use a check such as ", example));
   };
   const bool has_ca = !options.ca.empty();
-  if (!target.has_tls && (has_ca || options.is_insecure)) {
+  if (target.kind == CheckTarget::Kind::kNone && !options.timeout.empty()) {
+    return idle("timeout", "a health check", "tcp");
+  }
+  if (std::ranges::none_of(target.parts(), &CheckTarget::has_tls) &&
+      (has_ca || options.is_insecure)) {
     return idle(has_ca ? "ca" : "insecure", "HTTPS", "https:/health");
   }
   if (has_ca && options.is_insecure) {
@@ -143,7 +195,7 @@ absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& t
                  target.Option("ca") + " has no effect with " + target.Option("insecure"),
                  "remove one of the two options");
   }
-  if (target.kind != CheckTarget::Kind::kHttp &&
+  if (std::ranges::count(target.parts(), CheckTarget::Kind::kHttp, &CheckTarget::kind) == 0 &&
       !(options.host.empty() && options.status.empty())) {
     return idle(options.host.empty() ? "status" : "host", "HTTP", "http:/health");
   }
@@ -209,34 +261,60 @@ absl::Status CheckCaOption(const CheckTarget& target) {
                "write the full path, such as /etc/muster/ca.pem");
 }
 
+absl::Status ReadCheckOptions(const CheckOptions& options, CheckTarget* target) {
+  if (!options.host.empty()) {
+    std::optional<WebHost> host = ReadWebHost(options.host, target->has_tls ? 443 : 80);
+    if (!host) {
+      return Error(
+          errors::kBadCheck,
+          target->Option("host") + " " + QuotedSetting(options.host) + " is not a valid host name",
+          "write a name, and optionally a port, such as www.example.com");
+    }
+    target->host = *std::move(host);
+  }
+  MUSTER_RETURN_IF_ERROR(ReadStatuses(options.status, target));
+  MUSTER_RETURN_IF_ERROR(ReadTimeout(options.timeout, target));
+  target->ca = options.ca;
+  target->is_insecure = options.is_insecure;
+  for (CheckTarget& part : target->list) MUSTER_RETURN_IF_ERROR(ReadCheckOptions(options, &part));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::string CheckTarget::Option(std::string_view name) const {
   return model::SpellKey("check-" + std::string(name), source);
 }
 
+void CheckTarget::SetService(const std::string& name, bool is_at_own_address) {
+  service = name;
+  has_own_address = is_at_own_address;
+  for (CheckTarget& part : list) part.SetService(name, is_at_own_address);
+}
+
+std::vector<std::string> SplitChecks(std::string_view text) {
+  if (!text.starts_with('[')) return {std::string(text)};
+  const absl::StatusOr<model::Json> list = model::ParseJson(text);
+  if (!list.ok()) return {std::string(text)};
+  std::vector<std::string> texts;
+  for (const model::Json& item : *list) {
+    if (!model::ReadText(item, &texts.emplace_back())) return {std::string(text)};
+  }
+  return texts;
+}
+
+bool RunsCommand(std::string_view text) {
+  return std::ranges::any_of(SplitChecks(text),
+                             [](const std::string& each) { return each.starts_with(kExec); });
+}
+
 absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions& options,
                                        CheckSource source) {
   CheckTarget target;
   target.source = source;
-  if (const char* const remedy = ReadCheckText(text, &target)) {
-    return Error(errors::kBadCheck, QuotedSetting(text) + " is not a valid health check", remedy);
-  }
+  MUSTER_RETURN_IF_ERROR(ReadCheckList(text, &target));
   MUSTER_RETURN_IF_ERROR(RefuseIdleOptions(options, target));
-  if (!options.host.empty()) {
-    std::optional<WebHost> host = ReadWebHost(options.host, target.has_tls ? 443 : 80);
-    if (!host) {
-      return Error(
-          errors::kBadCheck,
-          target.Option("host") + " " + QuotedSetting(options.host) + " is not a valid host name",
-          "write a name, and optionally a port, such as www.example.com");
-    }
-    target.host = *std::move(host);
-  }
-  MUSTER_RETURN_IF_ERROR(ReadStatuses(options.status, &target));
-  MUSTER_RETURN_IF_ERROR(ReadTimeout(options.timeout, &target));
-  target.ca = options.ca;
-  target.is_insecure = options.is_insecure;
+  MUSTER_RETURN_IF_ERROR(ReadCheckOptions(options, &target));
   MUSTER_RETURN_IF_ERROR(CheckCaOption(target));
   return target;
 }
@@ -249,6 +327,7 @@ absl::Status CheckCaFile(const CheckTarget& target) {
 }
 
 absl::Status CheckReach(const CheckTarget& target, const Address& service_ip) {
+  for (const CheckTarget& part : target.list) MUSTER_RETURN_IF_ERROR(CheckReach(part, service_ip));
   const WebHost& server = target.server;
   if (!server.is_set() || server.is_localhost()) return absl::OkStatus();
   const std::string short_form = target.has_tls ? "https:/PATH" : "http:/PATH";
@@ -272,6 +351,10 @@ absl::Status CheckReach(const CheckTarget& target, const Address& service_ip) {
                "address, and " +
                    server.name + " is neither",
                "write " + short_form + ", or declare the service in the config file");
+}
+
+bool IsUnknownToOlderAgents(std::string_view text) {
+  return text == "none" || text.starts_with('[') || text.starts_with(kTcpPort);
 }
 
 bool IsNewKindOfCheck(std::string_view text, const CheckOptions& options) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/runtime/checks/check_command.h"
 
 namespace muster::runtime {
@@ -42,6 +43,23 @@ CheckResult ResultOfRun(const ProgramRun::Result& run) {
           .lacks_datastore = run.lacks_datastore};
 }
 
+// All members get this name, so it omits what can be secret: arguments, the query string, and the
+// path of a full URL. It is short, so that the rest of the reason fits.
+std::string PublicNameOf(const CheckTarget& check) {
+  constexpr size_t kBytesMax = 30;
+  std::string name = check.port == 0 ? "tcp" : absl::StrCat("tcp:", check.port);
+  if (check.kind == CheckTarget::Kind::kExec) {
+    const std::string program(ProgramOfCommand(check.text));
+    name = program.empty() ? "exec" : "exec:" + program.substr(program.rfind('/') + 1);
+  } else if (check.kind == CheckTarget::Kind::kHttp) {
+    name = check.has_tls ? "https:" : "http:";
+    name += check.server.is_set() ? "//" + check.server.text
+                                  : check.text.substr(0, check.text.find_first_of("?#"));
+  }
+  if (name.size() > kBytesMax) name.resize(name.find(':'));
+  return name;
+}
+
 }  // namespace
 
 ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every,
@@ -53,14 +71,19 @@ ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, D
       done_(std::move(done)),
       pause_(kRetryAfter),
       disk_(loop, kCausePatienceMs) {
-  if (target_.kind == CheckTarget::Kind::kHttp) http_ = std::make_unique<HttpProbe>(loop, &target_);
+  for (const CheckTarget& part : target_.parts()) {
+    const bool is_http = part.kind == CheckTarget::Kind::kHttp;
+    http_.push_back(is_http ? std::make_unique<HttpProbe>(loop, &part) : nullptr);
+  }
   Schedule(Duration::Zero());
 }
 
 void ServiceCheck::Schedule(Duration delay) {
   delay = std::min(delay, every_);
   // A server that takes one connection at a time must be free again before the next check.
-  if (http_ != nullptr) http_->CloseWithin(delay / 2);
+  for (const auto& http : http_) {
+    if (http != nullptr) http->CloseWithin(delay / 2);
+  }
   timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] { Begin(); });
 }
 
@@ -68,21 +91,27 @@ void ServiceCheck::Begin() {
   is_checking_ = true;
   const Duration timeout = target_.timeout.value_or(std::clamp(every_, kTimeoutMin, kTimeoutMax));
   const auto end = [this](const CheckResult& result) { End(result); };
-  if (target_.kind == CheckTarget::Kind::kExec) {
+  const CheckTarget& check = current();
+  if (check.kind == CheckTarget::Kind::kNone) {
+    End({});
+  } else if (check.kind == CheckTarget::Kind::kExec) {
+    program_.SetVariables({"MUSTER_SERVICE_NAME=" + check.service,
+                           "MUSTER_SERVICE_IP=" + where_.IpToString(),
+                           absl::StrCat("MUSTER_SERVICE_PORT=", where_.port())});
     program_.KillOrphans();  // unlike a handler, a check has no work to finish
-    program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
+    program_.Start(loop_, {"/bin/sh", "-c", check.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
                    timeout,
                    [this](const ProgramRun::Result& run) { EndCommand(ResultOfRun(run)); });
-  } else if (http_ != nullptr) {
-    http_->Start(where_, timeout, end);
+  } else if (http_[part_] != nullptr) {
+    http_[part_]->Start(where_, timeout, end);
   } else {
-    probe_.Start(loop_, where_, "", timeout, end);
+    probe_.Start(loop_, check.port == 0 ? where_ : where_.WithPort(check.port), "", timeout, end);
   }
 }
 
 void ServiceCheck::EndCommand(const CheckResult& result) {
   if (closed_ || result.kind != CheckResult::Kind::kExitCode) return End(result);
-  disk_.Ask([command = target_.text] { return FindFaultOfCommand(command); },
+  disk_.Ask([command = current().text] { return FindFaultOfCommand(command); },
             [this, result](const Error& unread, const Error& fault) {
               CheckResult explained = result;
               explained.cause = unread.ok() ? fault : unread;
@@ -90,9 +119,26 @@ void ServiceCheck::EndCommand(const CheckResult& result) {
             });
 }
 
-void ServiceCheck::End(const CheckResult& result) {
+void ServiceCheck::End(CheckResult result) {
   is_checking_ = false;
   if (closed_) return timer_.Close(closed_);
+  if (result.is_well() && part_ + 1U < target_.parts().size()) {
+    ++part_;
+    return timer_.Start(0, [this] { Begin(); });
+  }
+  if (!result.is_well()) {
+    result.part = part_;
+    if (current().port != 0) result.dialed = where_.WithPort(current().port);
+    if (!target_.list.empty()) {
+      result.reason =
+          absl::StrCat("check ", part_ + 1, " (", PublicNameOf(current()), "): ", result.reason);
+    }
+  }
+  part_ = 0;
+  EndRound(result);
+}
+
+void ServiceCheck::EndRound(const CheckResult& result) {
   if (is_well_ && !result.is_well()) {
     // A closed port leaves no doubt.
     if (result.kind != CheckResult::Kind::kRefused && ++failures_ < target_.failures) {
@@ -116,7 +162,7 @@ void ServiceCheck::Hurry() {
 void ServiceCheck::Close(std::function<void()> done) {
   closed_ = std::move(done);
   if (!is_checking_) return timer_.Close(closed_);
-  if (http_ != nullptr) http_->Stop();
+  if (http_[part_] != nullptr) http_[part_]->Stop();
   probe_.Stop();
   program_.Kill();
 }

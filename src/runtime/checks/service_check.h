@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "src/base/address.h"
 #include "src/base/time.h"
@@ -18,6 +19,7 @@
 namespace muster::runtime {
 
 // Checks one service again and again, the first time at once. Use it on the loop's thread.
+// The checks of a list run in order, and the first failure is the result of that round.
 class ServiceCheck {
  public:
   using Done = std::function<void(const CheckResult& result)>;
@@ -36,10 +38,12 @@ class ServiceCheck {
   void Close(std::function<void()> done);
 
  private:
+  const CheckTarget& current() const { return target_.parts()[part_]; }
   void Schedule(Duration delay);
   void Begin();
   void EndCommand(const CheckResult& result);
-  void End(const CheckResult& result);
+  void End(CheckResult result);
+  void EndRound(const CheckResult& result);
 
   uv_loop_t* const loop_;
   const CheckTarget target_;
@@ -50,9 +54,10 @@ class ServiceCheck {
   Duration pause_;      // after the next result
   bool is_well_ = false;
   int failures_ = 0;  // in a row, that have not counted yet
+  uint8_t part_ = 0;  // the check that is running, or runs next
   bool is_checking_ = false;
   PortProbe probe_;
-  std::unique_ptr<HttpProbe> http_;  // only for an HTTP check
+  std::vector<std::unique_ptr<HttpProbe>> http_;  // by part; null unless it is an HTTP check
   ProgramRun program_;
   Errands disk_;
   std::function<void()> closed_;  // set: no result comes any more

@@ -78,7 +78,13 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   output_bytes_ = 0;
   remind_ = nullptr;
   timeout_ = timeout;
-  Child::Order order = {run[0], run, EnvironmentOfCommand(run), {input, -1, -1}};
+  std::vector<std::string> environment = EnvironmentOfCommand(run);
+  for (const std::string& variable : variables_) {
+    const std::string prefix = variable.substr(0, variable.find('=') + 1);
+    std::erase_if(environment, [&](const std::string& each) { return each.starts_with(prefix); });
+    environment.push_back(variable);
+  }
+  Child::Order order = {run[0], run, std::move(environment), {input, -1, -1}};
   order.kills_orphans = kills_orphans_;
   order.error = OpenPipes(&order.streams);
   if (order.error == 0 && input < 0) order.error = EMFILE;

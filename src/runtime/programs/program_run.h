@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "src/base/time.h"
@@ -53,6 +54,8 @@ class ProgramRun {
   // In later runs, any signal that ends the program also kills its session. systemd sends SIGTERM
   // to all processes, which ends a shell, but maybe not the shell's command.
   void KillOrphans() { kills_orphans_ = true; }
+  // Later runs get these variables, each NAME=VALUE, which replace inherited ones.
+  void SetVariables(std::vector<std::string> variables) { variables_ = std::move(variables); }
   // `remind` runs once if the present run takes longer than `after`.
   void RemindAfter(Duration after, std::function<void()> remind);
   bool is_running() const { return done_ != nullptr; }
@@ -75,6 +78,7 @@ class ProgramRun {
   int data_fd_ = -1;
   size_t data_max_ = 0;
   bool kills_orphans_ = false;
+  std::vector<std::string> variables_;
   Duration timeout_;
   uint64_t end_ms_ = 0;  // by the loop's clock
   uint64_t remind_ms_ = 0;

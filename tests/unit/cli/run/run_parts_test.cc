@@ -41,7 +41,7 @@ TEST(PlanTest, MistakesAreNamed) {
       {{.service = "web:80", .failures = 0}, "--failures: 0"},
       {{.service = "web:80", .stop_signal = "STOP"}, "'STOP'"},
       {{.service = "web:80", .on_isolation = "stop"}, "'stop'"},
-      {{.service = "web:80", .tags = {"role"}}, "'role'"},
+      {{.service = "web:80", .tags = {"=web"}}, "a tag key must"},
       {{.service = "web:80", .tags = {"my role=a"}}, "a tag key must"},
       {{.service = "web:80", .tags = {"role=a", "role=b"}}, "'role' is given twice"},
       {{.service = "web:80", .tags = {"a=" + std::string(512, 'x')}}, "512 bytes"},

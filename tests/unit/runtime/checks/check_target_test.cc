@@ -51,7 +51,7 @@ TEST(ParseCheckTest, MistakesAreNamed) {
                                  "http:",
                                  "http:health",
                                  "exec:",
-                                 "tcp:80",
+                                 "tcp:0",
                                  "http://",
                                  "http:///health",
                                  "http://:80",
@@ -76,7 +76,7 @@ TEST(ParseCheckTest, MistakesAreNamed) {
   }
   EXPECT_TRUE(FaultOfCheck("udp").remedy.ends_with("exec:COMMAND"));
   EXPECT_TRUE(FaultOfCheck("udp", {}, CheckSource::kApi).remedy.ends_with("or a URL"));
-  EXPECT_TRUE(FaultOfCheck("tcp:80").remedy.starts_with("write only tcp"));
+  EXPECT_TRUE(FaultOfCheck("tcp:db:80").remedy.starts_with("write tcp, or add only a port"));
 }
 
 TEST(ParseCheckTest, NoErrorShowsAPasswordOrAQuery) {
