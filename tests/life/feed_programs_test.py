@@ -97,5 +97,6 @@ class FeedProgramTest(RackTest):
         for text in ("{{each web}}", '{{each ", "}}', "{{services | dns}}", "{{each}}{{ip|upper}}",
                      "{{each}}{{tag.a | toUpper}}", "{{each}}{{tag.a or 1}}", "{% if a %}{{each}}"):
             self.assertTrue(warns(text + "{{end}}"), text)
-        for text in "{{each ,}}", '"{{each ","}}', "{{services|dns}}", "{{each}}{{tag.a|default}}":
+        for text in ("{{each ,}}", '"{{each ","}}', "{{services|dns}}", "{{each}}{{tag.a|default}}",
+                     "{{each or}}", "{{each &to=}}", "{{each :2181,}}", '{{each ","http://}}'):
             self.assertFalse(warns(text + "{{end}}"), text)

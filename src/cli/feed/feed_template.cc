@@ -73,6 +73,13 @@ bool IsForeignFilter(std::string_view text) {
          std::ranges::any_of(kCalls, [text](auto call) { return text.starts_with(call); });
 }
 
+// Whether a separator joins items although it has letters or digits, as "or" and ",nats://" do.
+bool JoinsItems(std::string_view separator) {
+  constexpr std::string_view kWords[] = {"or", "OR", "and", "AND", "else", "<br>"};
+  return std::ranges::count(kWords, separator) > 0 || separator.find_first_of(",;&") == 0 ||
+         separator.ends_with(',') || separator.ends_with("://");
+}
+
 // An IPv6 address has brackets.
 bool IsOfValue(char c) { return c == '[' || c == ']' || IsPlain({&c, 1}); }
 
@@ -132,6 +139,7 @@ class FeedTemplate::Parser {
   }
 
   void CheckSeparator(size_t at, const std::string& separator) {
+    if (JoinsItems(separator)) return;
     // Quotes are intended in "{{each ","}}{{ip}}{{end}}".
     const bool is_quoted =
         separator.find_first_of("\"'") == 0 && !text_.substr(0, at).ends_with(separator.back());
