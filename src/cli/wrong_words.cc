@@ -49,6 +49,7 @@ constexpr WrongCommand kWrongCommands[] = {
     {"list|ls|get|show|catalog members|member|nodes|node|hosts|peers", "members"},
     {"members|nodes|node|cluster list|ls", "members"},
     {"watch|top", "members --watch"},
+    {"events", "events --name"},
     {"watch -type", "events --help", "use 'events --exec', or --watch with a list", kConsul},
     {"info|show|describe|inspect|state|stats", "status"},
     {"info|show|describe|inspect|state|status|node", "member"},
@@ -307,7 +308,10 @@ bool ReplaceFlags(const CommandDef& command, std::vector<OptionDef> defs, const 
   for (size_t i = 1; i < line->size(); ++i) {
     const OptionDef* const def = FlagIn(defs, (*line)[i - 1]);
     for (const auto& [name, typed, meant] : kWrongValues) {
-      if (def != nullptr && def->value == name && IsOneOf((*line)[i], typed)) (*line)[i] = meant;
+      if (def == nullptr || def->value != name || !IsOneOf((*line)[i], typed)) continue;
+      if (failure->what.empty())
+        failure->what = absl::StrCat("bad value for ", def->flag(), ": '", (*line)[i], "'");
+      (*line)[i] = meant;
     }
   }
   line->insert(line->end(), dashes, args.end());

@@ -34,6 +34,8 @@ TEST(WrongWordsTest, TheRemedyIsTheLineThatWasMeant) {
       {"members --state failed", "members --status failed"},
       {"services web --state=critical", "services web --status down"},
       {"away 5m", "away --for 5m"},
+      {"events deploy", "events --name deploy"},
+      {"members -o text", "members -o table"},
       {"drain", "away --for 5m"},
       {"wait count>=3", "wait --for 'count>=3'"},
       {"start -node a -retry-join 10.0.0.1", "agent --name a --join 10.0.0.1"},
