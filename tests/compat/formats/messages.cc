@@ -306,6 +306,10 @@ void AddAgent(Messages& messages) {
   messages["fifth/weights"] = Sample(
       addressed, [](const auto& set) { return member::EncodeServices(set, kNow); },
       [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
+  addressed[2].listing = model::Listing::kStays;
+  messages["seventh/failing_instance"] = Sample(
+      addressed, [](const auto& set) { return member::EncodeServices(set, kNow); },
+      [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
 }
 
 // What version 3 of the formats has added.
