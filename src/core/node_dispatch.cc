@@ -626,7 +626,15 @@ void Node::Impl::Forget(const HostId& id) {
 
 void Node::Impl::Expired(const MemberView& tombstone) {
   Forget(tombstone.id());
-  book_.OnExpired(tombstone);
+  // The others may never have learned of a probation that an isolated node has imposed. It must not
+  // start when this node returns.
+  MemberView remembered = tombstone;
+  const bool is_isolated = network_.is_deaf() || view_.others_up() == 0;
+  if (!tombstone.has_left() && tombstone.incarnation.is_barred() && is_isolated) {
+    remembered.incarnation = Incarnation::Of(tombstone.incarnation.epoch(), 0);
+    remembered.reason = wire::Unconfirmed(wire::Reason::kHostUnreachable);
+  }
+  book_.OnExpired(remembered);
   network_.OnTable();
   if (tombstone.state != wire::State::kPruned) shown_.Reaped(tombstone);
 }

@@ -60,6 +60,9 @@ INSTANTIATE_TEST_SUITE_P(
             "ASenderFailsAndAllRestart",
             "seed=1603749 n=7 forget=86400 join=1; pause at=114 len=82 hosts=7; remove at=128 "
             "len=20 how=1 hosts=6; off at=144 len=9 how=1 hosts=7,5,6,2,4,1,3"),
+        std::pair("AMuteHostImposesAProbationAndForgetsTheMember",
+                  "seed=52073 n=3 forget=60 join=1; loss at=10 len=12 how=60 hosts=3; cut at=16 "
+                  "len=80 how=2 hosts=1"),
         std::pair("AHostIsForgotten", "n=4 forget=60 join=1; cut at=10 len=120 hosts=3"),
         std::pair(
             "AHostIsForgottenOnProbation",
