@@ -22,8 +22,8 @@ struct Limits {
   // half of them. A further connection replaces the one that has waited longest without sending a
   // whole request.
   size_t spare_connections = 1024;
-  // Time to send a whole request, counted from the connection or from the last answer. Then the
-  // connection is closed.
+  // Time to send a whole request, counted from the connection or, on a reused connection, from the
+  // request's first line. Then the connection is closed.
   Duration request_for = Duration::Seconds(5);
   // Long connections of all listeners together: event streams, held services, and requests with
   // `wait`. Further ones get 429. LongPlaces keeps some of them for the users of the unix socket.
@@ -61,6 +61,10 @@ struct Limits {
   // How long a closing server waits until its last answers are sent.
   Duration close_for = Duration::Millis(500);
 };
+
+// How long a connection may be idle between two requests, unless a new one needs its slot. It is
+// longer than the usual polling intervals.
+inline constexpr Duration kKeepAlive = Duration::Seconds(75);
 
 // With so many file descriptors, an agent keeps all these limits.
 inline constexpr size_t kDescriptorsWanted = 8192;

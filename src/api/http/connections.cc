@@ -61,8 +61,14 @@ void Connections::Remove(Connection* connection) {
   In(Stage::kDropped).erase(connection->position);
 }
 
+void Connections::BeginRequest(Connection* connection, TimePoint now) {
+  connection->has_asked = connection->is_receiving = true;
+  if (connection->stage == Stage::kIdle) Move(connection, Stage::kWaiting, now);
+}
+
 void Connections::BeginAnswer(Connection* connection, const Request& request, TimePoint now) {
   connection->has_completed = true;
+  connection->is_receiving = false;
   const Peer& peer = connection->peer;
   const bool has_long_place = connection->stage == Stage::kResting;
   const bool is_long = IsLong(request);
@@ -92,7 +98,7 @@ void Connections::EndAnswer(Connection* connection, bool is_error, TimePoint now
   if (stage == Stage::kDropped) return;
   if (stage == Stage::kLong && !is_error) return Move(connection, Stage::kResting, now);
   if (stage == Stage::kLong) MakeRoom(connection->peer, now);
-  Move(connection, Stage::kWaiting, now);
+  Move(connection, Stage::kIdle, now);
   if (stage == Stage::kShort) AdvanceQueue(now);
 }
 
@@ -106,7 +112,12 @@ void Connections::NoteHangup(Connection* connection, std::function<void()> aband
 }
 
 void Connections::DropLate(TimePoint now) {
-  for (const Stage stage : {Stage::kWaiting, Stage::kResting}) {
+  while (DeadlineOf(Stage::kResting) <= now) {
+    Connection* const rested = &In(Stage::kResting).front();
+    MakeRoom(rested->peer, now);
+    Move(rested, rested->is_receiving ? Stage::kWaiting : Stage::kIdle, now);
+  }
+  for (const Stage stage : {Stage::kIdle, Stage::kWaiting}) {
     while (DeadlineOf(stage) <= now) Drop(&In(stage).front(), now);
   }
   while (DeadlineOf(Stage::kQueued) <= now) {
@@ -120,8 +131,8 @@ void Connections::DropLate(TimePoint now) {
 }
 
 TimePoint Connections::NextDeadline() const {
-  return std::min(
-      {DeadlineOf(Stage::kWaiting), DeadlineOf(Stage::kResting), DeadlineOf(Stage::kQueued)});
+  return std::min({DeadlineOf(Stage::kIdle), DeadlineOf(Stage::kWaiting),
+                   DeadlineOf(Stage::kResting), DeadlineOf(Stage::kQueued)});
 }
 
 size_t Connections::size() const {
@@ -132,6 +143,7 @@ size_t Connections::size() const {
 
 TimePoint Connections::DeadlineOf(Stage stage) const {
   if (In(stage).empty()) return TimePoint::Never();
+  if (stage == Stage::kIdle) return In(stage).front().since + kKeepAlive;
   return In(stage).front().since +
          (stage == Stage::kQueued ? limits_->queue_for : limits_->request_for);
 }
@@ -162,21 +174,31 @@ Connections::Counts Connections::CountsOf(const Peer& peer) const {
   return found == sources_.end() ? Counts() : found->second;
 }
 
+Connection* Connections::OldestUnused(const Address* source) {
+  Connection* oldest = nullptr;
+  for (const Stage stage : {Stage::kIdle, Stage::kWaiting}) {
+    const auto first = std::ranges::find_if(In(stage), [source](const Connection& each) {
+      return source == nullptr || each.peer.source == *source;
+    });
+    if (first == In(stage).end()) continue;
+    if (oldest == nullptr || first->since < oldest->since) oldest = &*first;
+  }
+  return oldest;
+}
+
 void Connections::MakeRoom(const Peer& peer, TimePoint now) {
-  std::list<Connection>& waiting = In(Stage::kWaiting);
   const size_t spare = limits_->spare_connections;
   if (CountsOf(peer).open >= limits_->source_requests_max + spare) {
-    for (Connection& other : waiting) {
-      if (other.peer.source == peer.source) return Drop(&other, now);
-    }
+    if (Connection* const oldest = OldestUnused(&peer.source)) return Drop(oldest, now);
   }
   const size_t answering = In(Stage::kShort).size();
-  const size_t open = waiting.size() + In(Stage::kQueued).size() + answering;
+  const size_t open =
+      In(Stage::kIdle).size() + In(Stage::kWaiting).size() + In(Stage::kQueued).size() + answering;
   if (open < limits_->requests_max + spare) return;
   // Only monitoring gets beyond this number. Unread answers must not take all spare connections.
   const bool is_crowded = answering > limits_->requests_max + limits_->operator_requests;
   if (is_crowded && DropSlowReader(now - limits_->queue_for, now)) return;
-  if (!waiting.empty()) return Drop(&waiting.front(), now);
+  if (Connection* const oldest = OldestUnused(nullptr)) return Drop(oldest, now);
   DropSlowReader(now, now);
 }
 

@@ -30,6 +30,7 @@ struct Peer {
 // One open connection of a listener.
 struct Connection {
   enum class Stage : uint8_t {
+    kIdle,     // between two requests
     kWaiting,  // for a request, or for the client to read its refusal
     kQueued,   // its short request waits for a place
     kShort,    // its short request is being answered
@@ -43,6 +44,7 @@ struct Connection {
   Stage stage = Stage::kWaiting;
   TimePoint since;                // start of the stage
   bool has_asked = false;         // it has sent the first line of a request
+  bool is_receiving = false;      // a request has begun, and is not complete
   bool has_completed = false;     // it has sent a whole request
   bool is_sending = false;        // its answer is made, and the client has not read all of it
   std::optional<Reply> refusal;   // its last answer
@@ -63,6 +65,8 @@ class Connections {
   // libmicrohttpd is about to close the connection. A client that has sent something else than HTTP
   // gets a 400.
   void Remove(Connection* connection);
+  // The first line of a request has arrived.
+  void BeginRequest(Connection* connection, TimePoint now);
   // The request is complete. Afterwards the stage is kShort, kLong or kQueued, or there is a
   // refusal.
   void BeginAnswer(Connection* connection, const Request& request, TimePoint now);
@@ -91,6 +95,8 @@ class Connections {
   void Move(Connection* connection, Stage stage, TimePoint now);
   void Count(const Connection& connection, bool is_added);
   Counts CountsOf(const Peer& peer) const;
+  // The connection that has waited longest for a request, or null. `source` can be null.
+  Connection* OldestUnused(const Address* source);
   // For one more connection that is not long.
   void MakeRoom(const Peer& peer, TimePoint now);
   void Drop(Connection* connection, TimePoint now);
@@ -106,7 +112,7 @@ class Connections {
 
   const Limits* limits_;
   LongPlaces* places_;
-  std::array<std::list<Connection>, 6> stages_;  // the oldest first
+  std::array<std::list<Connection>, 7> stages_;  // the oldest first
   std::map<Address, Counts> sources_;
 };
 

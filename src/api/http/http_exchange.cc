@@ -384,7 +384,11 @@ MHD_Result HttpExchange::Send() {
   AddHeader(response, "Muster-Version", reply_->version);
   AddHeader(response, "Retry-After", reply_->retry_after);
   AddHeader(response, "Content-Security-Policy", reply_->security_policy);
-  if (close_after_ || reply_->is_last) AddHeader(response, "Connection", "close");
+  if (close_after_ || reply_->is_last) {
+    AddHeader(response, "Connection", "close");
+  } else {
+    AddHeader(response, "Keep-Alive", absl::StrCat("timeout=", kKeepAlive.seconds()));
+  }
   const MHD_Result queued =
       MHD_queue_response(connection_, static_cast<unsigned int>(reply_->status), response);
   MHD_destroy_response(response);

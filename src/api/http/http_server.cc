@@ -41,6 +41,14 @@ Connection* Find(MHD_Connection* connection) {
 // each session its certificate.
 int NoCertificate() { return -1; }
 
+// Between two requests, Connections closes a connection before libmicrohttpd does.
+constexpr Duration kUnusedTimeout = kKeepAlive + kKeepAlive;
+
+void SetTimeout(MHD_Connection* connection, Duration timeout) {
+  MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT,
+                            static_cast<unsigned int>(timeout.seconds()));
+}
+
 }  // namespace
 
 HttpServer::HttpServer(uv_loop_t* loop, const Limits* limits, LongPlaces* places, Handler handler,
@@ -85,15 +93,15 @@ absl::Status HttpServer::Begin(int listen_fd) {
   const unsigned int flags =
       MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO | (tls ? MHD_USE_TLS : 0);
   daemon_ = MHD_start_daemon(
-      flags, 0, nullptr, nullptr, OnAccess, this,                                                 //
-      MHD_OPTION_LISTEN_SOCKET, listen_fd,                                                        //
-      MHD_OPTION_CONNECTION_LIMIT, static_cast<unsigned int>(connections_max),                    //
-      MHD_OPTION_CONNECTION_TIMEOUT, static_cast<unsigned int>(limits_->idle_timeout.seconds()),  //
-      MHD_OPTION_CONNECTION_MEMORY_LIMIT, connection_bytes,                                       //
-      MHD_OPTION_URI_LOG_CALLBACK, +on_target, this,                                              //
-      MHD_OPTION_UNESCAPE_CALLBACK, LeaveEscaped, nullptr,                                        //
-      MHD_OPTION_NOTIFY_COMPLETED, +on_completed, this,                                           //
-      MHD_OPTION_NOTIFY_CONNECTION, +on_connection, this,                                         //
+      flags, 0, nullptr, nullptr, OnAccess, this,                                          //
+      MHD_OPTION_LISTEN_SOCKET, listen_fd,                                                 //
+      MHD_OPTION_CONNECTION_LIMIT, static_cast<unsigned int>(connections_max),             //
+      MHD_OPTION_CONNECTION_TIMEOUT, static_cast<unsigned int>(kUnusedTimeout.seconds()),  //
+      MHD_OPTION_CONNECTION_MEMORY_LIMIT, connection_bytes,                                //
+      MHD_OPTION_URI_LOG_CALLBACK, +on_target, this,                                       //
+      MHD_OPTION_UNESCAPE_CALLBACK, LeaveEscaped, nullptr,                                 //
+      MHD_OPTION_NOTIFY_COMPLETED, +on_completed, this,                                    //
+      MHD_OPTION_NOTIFY_CONNECTION, +on_connection, this,                                  //
       // Without TLS, the options end here.
       tls ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, NoCertificate,  //
       MHD_OPTION_HTTPS_PRIORITIES, "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1",       //
@@ -185,7 +193,8 @@ void HttpServer::Kick() {
 
 HttpServer::Holder* HttpServer::NewExchange(MHD_Connection* connection, const char* target) {
   Connection* const client = Find(connection);
-  client->has_asked = true;
+  connections_.BeginRequest(client, runtime::MonotonicNow());
+  SetTimeout(connection, limits_->idle_timeout);
   HideCookies(connection, target);
   auto* holder = new Holder(std::make_shared<HttpExchange>(loop_, connection, client->peer, target,
                                                            limits_, &writes_, [this] { Kick(); }));
@@ -252,6 +261,7 @@ void HttpServer::MakeRoom(HttpExchange& exchange) {
 void HttpServer::HandleCompleted(MHD_Connection* connection, Holder* holder) {
   const bool is_error = holder != nullptr && (*holder)->has_error();
   connections_.EndAnswer(Find(connection), is_error, runtime::MonotonicNow());
+  SetTimeout(connection, kUnusedTimeout);
   if (holder == nullptr) return;
   exchanges_.erase(holder->get());
   (*holder)->Detach();

@@ -146,6 +146,7 @@ TEST_F(ConnectionsTest, AReaderKeepsItsPlaceBetweenTwoWaits) {
   connections_.EndAnswer(Ask(reader, wait), false, now_);
   connections_.DropLate(now_ + limits_.request_for);
   EXPECT_EQ(places_.taken(), 0u);
+  EXPECT_EQ(reader->stage, Stage::kIdle);
 }
 
 TEST_F(ConnectionsTest, ARequestHasATimeLimitAnAnswerHasNone) {
@@ -163,7 +164,23 @@ TEST_F(ConnectionsTest, ARequestHasATimeLimitAnAnswerHasNone) {
   EXPECT_TRUE(connections_.NextDeadline().is_never());
   now_ += Duration::Seconds(100);
   connections_.EndAnswer(first, false, now_);
+  EXPECT_EQ(connections_.NextDeadline(), now_ + kKeepAlive);
+  now_ += Duration::Seconds(60);
+  connections_.BeginRequest(first, now_);
   EXPECT_EQ(connections_.NextDeadline(), now_ + limits_.request_for);
+}
+
+TEST_F(ConnectionsTest, AnIdleConnectionYieldsToANewOneAndExpires) {
+  limits_.requests_max = limits_.spare_connections = 1;
+  Connection* const first = Ask(Add());
+  connections_.EndAnswer(first, false, now_);
+  Connection* const second = Ask(Add());
+  connections_.EndAnswer(second, false, now_);
+  EXPECT_EQ(Ask(Add())->stage, Stage::kShort);
+  EXPECT_EQ(first->stage, Stage::kDropped);
+  EXPECT_EQ(second->stage, Stage::kIdle);
+  connections_.DropLate(now_ + kKeepAlive);
+  EXPECT_EQ(second->stage, Stage::kDropped);
 }
 
 TEST(LongRequests, AreThoseWhoseClientDecidesTheirEnd) {
