@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "src/api/offer/near.h"
+#include "src/api/offer/usable.h"
 #include "src/base/strings.h"
 #include "src/dns/settings.h"
 
@@ -140,9 +141,10 @@ void NameTable::ChangeServer(const api::ServiceInstance& service, Change change)
   }
   if (!server.is_shown) server.weight = service.weight;
   change(&server);
-  if (server.is_kept || server.status == api::ServiceStatus::kUp) {
+  const api::Usability usability = api::UsabilityOf(server.status, server.is_kept);
+  if (usability == api::Usability::kPreferred) {
     server.rank = kUp;
-  } else if (server.status == api::ServiceStatus::kDraining) {
+  } else if (usability == api::Usability::kFallback) {
     server.rank = kDraining;
   } else if (server.rank >= kDraining) {
     server.rank = 2 * group_ + (server.rank == kUp ? 1 : 0);

@@ -15,7 +15,7 @@ bool Edition::Step() {
 void Edition::Finish(Reply answer, uint64_t tag) {
   reply = std::move(answer);
   if (reply.status != 200) return;
-  reply.version = std::to_string(version);
+  if (reply.version.empty()) reply.version = std::to_string(version);
   reply.etag = absl::StrCat("W/\"", absl::Hex(tag), "\"");
 }
 

@@ -124,7 +124,9 @@ absl::Status ServiceFilter::ParseNames(std::string_view key, std::string_view te
   for (const std::string_view glob : filters::SplitGlobs(text)) {
     Name& name = names_.emplace_back();
     name.has_port = glob.find(':') != std::string_view::npos;
-    MUSTER_RETURN_IF_ERROR(patterns_.Take(key, Pattern::Glob(glob), &name.pattern));
+    MUSTER_RETURN_IF_ERROR(patterns_.Take(
+        key, ignores_name_case_ ? Pattern::GlobIgnoringCase(glob) : Pattern::Glob(glob),
+        &name.pattern));
   }
   return absl::OkStatus();
 }
@@ -157,8 +159,10 @@ absl::Status ServiceFilter::ParseParameter(const Backend& backend, std::string_v
   return index.status();
 }
 
-absl::StatusOr<ServiceFilter> ServiceFilter::Parse(const Backend& backend, const Query& query) {
+absl::StatusOr<ServiceFilter> ServiceFilter::Parse(const Backend& backend, const Query& query,
+                                                   bool ignores_name_case) {
   ServiceFilter filter;
+  filter.ignores_name_case_ = ignores_name_case;
   for (const auto& [key, value] : query) {
     MUSTER_RETURN_IF_ERROR(filter.ParseParameter(backend, key, value));
   }

@@ -63,7 +63,8 @@ class MemberFilter {
 class ServiceFilter {
  public:
   // kInvalidArgument names the parameter and the value. Other errors are those of FindMember.
-  static absl::StatusOr<ServiceFilter> Parse(const Backend& backend, const Query& query);
+  static absl::StatusOr<ServiceFilter> Parse(const Backend& backend, const Query& query,
+                                             bool ignores_name_case = false);
 
   // Selects no service that is down, or may be.
   void LeaveOutDown();
@@ -83,6 +84,7 @@ class ServiceFilter {
   absl::Status ParseNear(std::string_view text);
   absl::Status ParseNearMin(std::string_view text);
 
+  bool ignores_name_case_ = false;
   bool is_near_ = false;
   std::optional<size_t> near_min_;
   uint32_t statuses_ = ~uint32_t{0};  // one bit per ServiceStatus

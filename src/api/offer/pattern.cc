@@ -94,6 +94,10 @@ absl::StatusOr<Pattern> Pattern::Glob(std::string_view text) {
   return Compile(text, GlobToRegex(text));
 }
 
+absl::StatusOr<Pattern> Pattern::GlobIgnoringCase(std::string_view text) {
+  return Compile(text, absl::StrCat("(?i)", GlobToRegex(text)));
+}
+
 bool Pattern::Matches(std::string_view text) const {
   return re2::RE2::FullMatch(ToRe2(text), *regex_);
 }

@@ -29,6 +29,7 @@ class Pattern {
   static absl::StatusOr<Pattern> Regex(std::string_view text);
   // Supports `*`, `?`, `[a-z]` and `[!a-z]`. A backslash makes the next character literal.
   static absl::StatusOr<Pattern> Glob(std::string_view text);
+  static absl::StatusOr<Pattern> GlobIgnoringCase(std::string_view text);
 
   bool Matches(std::string_view text) const;
   bool operator()(std::string_view text) const { return Matches(text); }

@@ -83,7 +83,7 @@ constexpr Route kRoutes[] = {
      "streams incoming queries for your application to respond to"},
     {"POST", "/v1/queries/{name}/answer", Right::kUse, "", AnswerQuery, "responds to a query"},
     {"GET", "/v1/services", Right::kRead,
-     "name status tag member near near_min wait index negation", ListServices,
+     "name status tag member near near_min usable wait index negation", ListServices,
      "lists the service instances of all members"},
     {"PUT", "/v1/services/{name}", Right::kUse, "hold update notices", PutService,
      "registers a local service, or changes its status or tags"},

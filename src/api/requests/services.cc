@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -11,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/context/call.h"
 #include "src/api/context/edition.h"
@@ -18,6 +20,7 @@
 #include "src/api/offer/filter.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/offer/usable.h"
 #include "src/api/requests/pieces.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
@@ -29,6 +32,11 @@
 
 namespace muster::api {
 namespace {
+
+// The version of a response with `keep_last`. That state can end without a new version, so a reader
+// with this index never blocks; while the state may last, it gets a response after a short delay.
+constexpr uint64_t kProvisionalVersion = 1;
+constexpr Duration kProvisionalDelay = Duration::Millis(500);
 
 bool IsSelected(const Backend& backend, const ServiceFilter& filter,
                 const ServiceInstance& server) {
@@ -74,12 +82,26 @@ struct ServiceFormat {
   const char* name;
   Json (*shape)(ServiceAnswer);
   Reply (*reply)(const ServicesAnswer& frame, ItemList& items);
-  bool lists_kept;          // among the others, so they count for "near first"
-  bool lists_once = false;  // see TargetSurvey
+  bool lists_kept;           // among the others, so they count for "near first"
+  bool lists_once = false;   // see TargetSurvey
+  bool only_usable = false;  // see UsableSurvey
 };
 
 Reply ReplyForUsers(const ServicesAnswer& frame, ItemList& items) {
   return items.AsReply(frame, &ServicesAnswer::services);
+}
+
+Reply ReplyWithUsable(const ServicesAnswer& frame, ItemList& items) {
+  ServicesAnswer answer = frame;
+  answer.kept.reset();
+  if (frame.kept) {
+    for (const ServiceAnswer& server : *frame.kept) items.Add(DumpJson(ToJson(server)));
+  }
+  if (items.empty() && frame.warning) answer.keep_last = true;
+  if (answer.keep_last) answer.version = kProvisionalVersion;
+  Reply reply = ReplyForUsers(answer, items);
+  reply.version = std::to_string(answer.version);
+  return reply;
 }
 
 Json ShapeWithStatus(ServiceAnswer service) {
@@ -98,6 +120,8 @@ Reply ReplyForPrometheus(const ServicesAnswer& frame, ItemList& items) {
 }
 
 constexpr ServiceFormat kForUsers = {"services", ToJson<ServiceAnswer>, ReplyForUsers, false};
+constexpr ServiceFormat kOnlyUsable = {
+    "usable", ToJson<ServiceAnswer>, ReplyWithUsable, true, false, true};
 constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape,
                                           ReplyForPrometheus<PrometheusShape>, true};
 constexpr ServiceFormat kWithStatus = {"prometheus", ShapeWithStatus,
@@ -220,10 +244,68 @@ class TargetSurvey {
   ServiceInstance service_;
 };
 
+// Finds the best usability among the instances of each service, before a list is written.
+class UsableSurvey {
+ public:
+  // `pieces` are those of the last edition, which show the members that have no match.
+  UsableSurvey(const Backend& backend, std::shared_ptr<const Pieces> pieces)
+      : backend_(backend), pieces_(std::move(pieces)) {}
+
+  // Looks at one instance. False: all have been seen.
+  bool Step(const std::vector<SharedServices>& sets, const ServiceFilter& filter) {
+    if (set_ == sets.size()) return false;
+    const SharedServices& services = sets[set_];
+    if (next_ == services->size() ||
+        pieces_->Find(reinterpret_cast<uintptr_t>(services.get())) != nullptr) {
+      ++set_;
+      next_ = 0;
+      return true;
+    }
+    services->Unpack(next_++, &service_);
+    if (filter.Matches(service_) && backend_.IndexOf(service_.member) >= 0)
+      Count(service_.name, UsabilityOf(service_.status, false));
+    return true;
+  }
+  // Returns a digest of the choice, which is never 0.
+  uint64_t Conclude(const ServicesAnswer& frame) {
+    if (frame.kept) {
+      for (const ServiceAnswer& server : *frame.kept)
+        Count(server.service, UsabilityOf(ServiceStatus::kDown, true));
+    }
+    Digest digest;
+    for (const auto& [name, best] : best_) {
+      if (best == Usability::kFallback) digest.Add(name);
+    }
+    return digest.value() | 1;
+  }
+  bool Admits(const ServiceInstance& service) const {
+    const auto best = best_.find(absl::AsciiStrToLower(service.name));
+    return best != best_.end() && best->second == UsabilityOf(service.status, false);
+  }
+
+ private:
+  void Count(const std::string& name, Usability usability) {
+    if (usability == Usability::kNone) return;
+    Usability& best = best_[absl::AsciiStrToLower(name)];
+    best = std::max(best, usability);
+  }
+
+  const Backend& backend_;
+  std::shared_ptr<const Pieces> pieces_;
+  std::map<std::string, Usability> best_;
+  size_t set_ = 0;
+  size_t next_ = 0;  // in that set
+  ServiceInstance service_;
+};
+
 // Writes one edition of a list. The services of a member are one piece. A step takes over a piece,
 // or looks at one service.
 struct ServiceListWork {
   bool operator()(Edition& edition) {
+    if (usable != nullptr && usable_choice == 0) {
+      if (!usable->Step(sets, filter)) usable_choice = usable->Conclude(frame);
+      return false;
+    }
     if (near != nullptr && near_choice == 0) {
       if (!near->Step(filter)) near_choice = near->Conclude(format.lists_kept, &frame);
       return false;
@@ -260,6 +342,7 @@ struct ServiceListWork {
       source.Add(backend.view(static_cast<size_t>(index)).attributes().address);
       source.Add(ZoneOfMember(backend, services->member()));
       source.Add(near_choice);
+      source.Add(usable_choice);
       for (const uint64_t position : hidden) source.Add(position);
       source.Add(static_cast<uint64_t>(clock));
       key = source.value();
@@ -270,7 +353,8 @@ struct ServiceListWork {
     const bool matches = filter.Matches(service);
     has_match |= matches;
     if (matches && !is_hidden && backend.IndexOf(service.member) >= 0 &&
-        (near == nullptr || near->Admits(service))) {
+        (near == nullptr || near->Admits(service)) &&
+        (usable == nullptr || usable->Admits(service))) {
       const std::string json = DumpJson(format.shape(ServiceShape(backend, service)));
       Digest digest;
       digest.Add(json);
@@ -292,6 +376,8 @@ struct ServiceListWork {
   int64_t clock;                          // changes when somebody sets the clock
   std::shared_ptr<NearSurvey> near;       // null: all zones count alike
   std::shared_ptr<TargetSurvey> targets;  // null: all instances are listed
+  std::shared_ptr<UsableSurvey> usable;   // null: every status is listed
+  uint64_t usable_choice = 0;             // like `near_choice`
   uint64_t near_choice = 0;               // a digest; 0: it is not made yet
   bool has_targets = false;               // their survey is complete
   size_t set = 0;
@@ -312,6 +398,10 @@ class ServiceListEditor : public Editor {
     const uint64_t version = ServicesVersion(backend_);
     const int64_t clock = backend_.ToUnixMicros(TimePoint());
     ServicesAnswer frame = FrameOf(backend_, filter_, format_.lists_kept);
+    if (format_.only_usable) {
+      frame.local_zone = ZoneOfMember(backend_, backend_.self());
+      if (!IsWhole(backend_.facts(), standing::List::kServices)) frame.keep_last = true;
+    }
     Digest news;
     news.Add(DumpJson(ToJson(frame)));
     news.Add(is_whole_ ? version : 0);
@@ -327,9 +417,19 @@ class ServiceListEditor : public Editor {
     std::shared_ptr<NearSurvey> near;
     if (filter_.near_min() > 0) near = std::make_shared<NearSurvey>(backend_, filter_.near_min());
     const auto targets = format_.lists_once ? std::make_shared<TargetSurvey>(backend_) : nullptr;
-    last_->work = ServiceListWork{
-        backend_,         format_,      filter_, PieceWriter(kept_), backend_.services()->all(),
-        std::move(frame), news.value(), clock,   std::move(near),    targets};
+    const auto usable =
+        format_.only_usable ? std::make_shared<UsableSurvey>(backend_, kept_) : nullptr;
+    last_->work = ServiceListWork{backend_,
+                                  format_,
+                                  filter_,
+                                  PieceWriter(kept_),
+                                  backend_.services()->all(),
+                                  std::move(frame),
+                                  news.value(),
+                                  clock,
+                                  std::move(near),
+                                  targets,
+                                  usable};
     return last_;
   }
   size_t bytes() const override { return KeptBytes(*kept_, last_.get()); }
@@ -355,6 +455,26 @@ Outcome ReadServices(Context& context, Call& call, const ServiceFormat& format,
   }));
 }
 
+Outcome ReadUsable(Context& context, Call& call, const ServiceFilter& filter) {
+  if (call.target().Find("status") != nullptr) {
+    return MakeError({errors::kBadParameter, "'usable' cannot be combined with 'status'",
+                      "remove one of the two parameters"});
+  }
+  const auto read = [&context, &call, filter] {
+    return ReadServices(context, call, kOnlyUsable, filter);
+  };
+  const std::string* const index = call.target().Find("index");
+  if (index == nullptr || *index != std::to_string(kProvisionalVersion)) return read();
+  constexpr standing::List kList = standing::List::kServices;
+  if (IsWhole(context.backend.facts(), kList) && context.backend.warning(kList).empty())
+    return read();
+  call.SetDeadline(kProvisionalDelay, [&call, read]() -> Outcome {
+    call.QueueRead(read);
+    return kLater;
+  });
+  return kLater;
+}
+
 Reply FilterError(const absl::Status& status) {
   return absl::IsInvalidArgument(status) ? MakeError(status) : MemberError(status);
 }
@@ -362,8 +482,12 @@ Reply FilterError(const absl::Status& status) {
 }  // namespace
 
 Outcome ListServices(Context& context, Call& call) {
-  const auto filter = ServiceFilter::Parse(context.backend, call.target().query);
+  const absl::StatusOr<bool> usable = call.target().Flag("usable");
+  if (!usable.ok()) return MakeError(usable.status());
+  // Clients take the name from the host of a URL, so its case is ignored, as in DNS.
+  const auto filter = ServiceFilter::Parse(context.backend, call.target().query, *usable);
   if (!filter.ok()) return FilterError(filter.status());
+  if (*usable) return ReadUsable(context, call, *filter);
   return ReadServices(context, call, kForUsers, *filter);
 }
 

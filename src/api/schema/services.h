@@ -60,7 +60,9 @@ struct ServicesAnswer {
   // the answer in spite of a warning.
   IfSet<std::vector<ServiceAnswer>> kept = {};
   IfSet<NearAnswer> near = {};
-  MUSTER_JSON_FIELDS(version, services, warning, kept, near)
+  IfSet<std::string> local_zone = {};  // only with usable=1
+  IfSet<bool> keep_last = {};          // only with usable=1
+  MUSTER_JSON_FIELDS(version, services, warning, kept, near, local_zone, keep_last)
 };
 
 // The body of PUT /v1/services/{name}:{port}. What is missing keeps its value, or its default.

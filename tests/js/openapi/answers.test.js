@@ -112,6 +112,8 @@ test('services', PATIENCE, async () => {
   const { services } = await api.call('listServices',
     { name: 'web', status: ['up', 'draining'], member: 'n1', ...choice });
   assert.equal(services.length, 1);
+  assert.deepEqual((await api.call('listServices', { name: 'web', usable: true })).services,
+    services);
   await follow('listServices');
   assert.equal((await api.call('listPrometheusTargets', { service: 'web', ...choice })).length, 1);
   await revalidate('listPrometheusTargets');
