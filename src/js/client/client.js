@@ -3,7 +3,7 @@
 // It stays one file, because servers of applications name the files that browsers may load.
 
 const REQUEST_MS = 10_000;
-const SILENCE_MS = 25_000; // The agent sends a heartbeat every 10 s.
+export const SILENCE_MS = 25_000; // The agent sends a heartbeat every 10 s.
 const CONFIRM_MS = 1_000;
 const RETRY_MS = { first: 100, longest: 3_000 };
 
@@ -16,7 +16,7 @@ const TRANSIT = { ms: 500, bytesPerMs: 100 }; // assumed if a request's arrival 
 const DETAIL_BYTES = 256; // of the reason for a failed query
 
 // After these errors, the same request can work later.
-const PASSING = new Set(['unreachable', 'lost', 'timeout', 'busy', 'unavailable']);
+export const PASSING = new Set(['unreachable', 'lost', 'timeout', 'busy', 'unavailable']);
 
 // An exception of `onWarning` fails only these kinds of request, which have changed nothing.
 const LISTS = new Set(['members', 'services', 'owner', 'owners', 'retained']);
@@ -36,6 +36,9 @@ export class MusterError extends Error {
   }
 }
 
+// The private methods of each client, for the modules that only Node loads.
+export const connections = new WeakMap();
+
 export class Client {
   #open;
   #token;
@@ -53,6 +56,12 @@ export class Client {
     });
     this.#onWarning = onWarning ?? ((warning) => console.warn(`muster: ${warning}`));
     this.#sender = new Sender((...request) => this.#call(...request), this.#onRetry);
+    connections.set(this, {
+      call: this.#call.bind(this),
+      read: this.#read.bind(this),
+      warn: this.#warn.bind(this),
+      onRetry: this.#onRetry,
+    });
   }
 
   status({ signal } = {}) {
@@ -358,13 +367,15 @@ export class Client {
     }
   }
 
-  async #call(method, path, { body, patience = REQUEST_MS, signal, progress = {} }) {
+  async #call(method, path, {
+    body, patience = REQUEST_MS, signal, progress = {}, kind = kindOf(path), isBackground,
+  }) {
     const headers = body && { 'content-type': 'application/json' };
-    const options = { headers, body, patience, signal, progress };
+    const options = { headers, body, patience, signal, progress, isBackground };
     let text = '';
     for await (const piece of this.#read(method, path, options)) text += piece;
     const answer = this.#parse(text, progress);
-    this.#warn(kindOf(path), progress.warning, answer?.warning);
+    this.#warn(kind, progress.warning, answer?.warning);
     return withWarning(answer, progress);
   }
 
@@ -382,8 +393,8 @@ export class Client {
   // The text of an answer, in pieces. An agent that is silent for `patience` ms counts as lost.
   // `progress` gets the `status` and the `warning` of the header, and the text of a `refusal`. If
   // `open` can see when the whole request is at the agent, it calls `progress.onArrival` with a
-  // promise of that.
-  async *#read(method, path, { headers, body, patience, signal, progress }) {
+  // promise of that. A request with `isBackground` does not keep a Node process alive.
+  async *#read(method, path, { headers, body, patience, signal, progress, isBackground }) {
     signal?.throwIfAborted();
     const abort = new AbortController();
     const cancel = () => abort.abort(signal.reason);
@@ -391,6 +402,7 @@ export class Client {
     const soon = async (promise) => {
       const timer = setTimeout(() => abort.abort(new MusterError('timeout',
         `the agent at ${this.agent} did not respond for ${patience / 1000} s`)), patience);
+      if (isBackground) timer.unref();
       try {
         return await promise;
       } catch (error) {
@@ -406,7 +418,7 @@ export class Client {
       const authorization = this.#token && { authorization: `Bearer ${this.#token}` };
       const answer = await soon(this.#open(path,
         { method, headers: { ...headers, ...authorization }, body, signal: abort.signal },
-        progress.onArrival));
+        progress.onArrival, isBackground));
       progress.status = answer.status;
       progress.warning = answer.warning ? headerText(answer.warning) : undefined;
       // It stays out of the result, where a warning means that a list may be stale.
@@ -749,7 +761,7 @@ function negation(tags) {
   return [tags].flat().some((tag) => /^(![\w./-]+$|[\w./-]+!=)/.test(tag)) ? 1 : undefined;
 }
 
-function query({ nearMin, ...values }) {
+export function query({ nearMin, ...values }) {
   const set = Object.entries({ near_min: nearMin, negation: negation(values.tag), ...values })
     .flatMap(([key, value]) => (key === 'tag' ? [value].flat() : [value]).map((one) => [key, one]))
     .filter(([, value]) => value !== undefined);

@@ -238,9 +238,58 @@ export interface Answering {
   readonly ended: Promise<void>;
 }
 
+export interface RegisterOptions extends Cancellable {
+  tags?: Record<string, string>;
+  /** Its share of the requests, from 1 (the default) to 256. */
+  weight?: number;
+  /** The IP address of the instance, if it differs from the host's. */
+  address?: string;
+  /** How long `close` drains the instance, in ms, up to an hour. The default is 1,000. */
+  drain?: number;
+}
+
+export interface Registration {
+  /** Drains the instance, and then ends the registration. Stop your server afterwards. */
+  close(): Promise<void>;
+}
+
+export interface ResolveOptions extends Cancellable {
+  /** Such as 'version=2' (a regular expression), 'v!=2' or '!canary'. All must match. */
+  tag?: string | string[];
+  /** Prefers the instances in the agent's zone. */
+  near?: boolean;
+}
+
+export interface Resolver {
+  /** The instances of all zones that should get traffic, or the last good list. */
+  readonly instances: readonly Service[];
+  /** Why the list may be stale. */
+  readonly warning: string | undefined;
+  /** Chooses an instance by weight, without a request. Throws a MusterError if there is none. */
+  pick(): Service;
+  /** Stops updating the list. */
+  close(): void;
+}
+
+export interface FetchOptions extends Omit<ResolveOptions, 'signal'> {
+  /** The time to connect to each instance, in ms, up to an hour. The default is 1,000. */
+  connectTimeout?: number;
+}
+
+/** Derived from the global `fetch`, so that projects without its types still compile. */
+export type Fetch =
+  typeof globalThis extends { fetch(input: infer Input, init?: infer Init): infer Result }
+    ? (input: Input | URL, init?: Init & FetchOptions) => Result
+    : (input: string, init?: FetchOptions & Record<string, unknown>) => Promise<unknown>;
+
 export interface Options {
-  /** For an agent at http: or https:, from its file of --http-tokens. */
+  /**
+   * For an agent at http: or https:, from its file of --http-tokens. In Node, the default is read
+   * from the file that MUSTER_TOKEN_FILE names.
+   */
   token?: string;
+  /** Node only: the CA certificates to trust for an agent at https:, in PEM format. */
+  ca?: string | Uint8Array;
   /**
    * Called before each new attempt to reach the agent. `attempt` counts from 1 in each outage. The
    * default prints a warning at the first attempt.
@@ -296,6 +345,27 @@ export class Muster {
   owners(key: string, filter?: OwnersFilter): Promise<List<KeyOwner>>;
   /** As `watch`, for services. */
   watchServices(filter?: ServiceFilter): AsyncGenerator<List<Service>, never, void>;
+
+  /**
+   * Node only. Registers an instance until `close` or the end of the process, and again after an
+   * agent restart. If the agent is down or another process holds the instance, it resolves and
+   * retries in the background. `signal` cancels only this call.
+   */
+  register(name: string, port: number, options?: RegisterOptions): Promise<Registration>;
+  /**
+   * Node only. Keeps a local list of a service's instances, and requires an agent of 0.14.0 or
+   * newer. Resolves with the first list, or after 5 s without one. `signal` cancels only this call.
+   */
+  resolve(name: string, options?: ResolveOptions): Promise<Resolver>;
+  /**
+   * Node only. Like the global `fetch`, for http://NAME/PATH or https://NAME/PATH. If it cannot
+   * connect, it tries each other instance once. A request that was sent is never repeated.
+   *
+   * Pass a string if NAME has capital letters. A certificate must be valid for NAME. A call follows
+   * up to 20 redirects, and fails after 300 s of inactivity. The client keeps the lists of the 100
+   * most recently called services.
+   */
+  fetch: Fetch;
 
   /** Events keep the order of the calls. Calls that overlap share requests, which is faster. */
   send(name: string, payload?: Payload, options?: SendOptions): Promise<Sent>;

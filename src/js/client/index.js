@@ -7,7 +7,11 @@ import https from 'node:https';
 import net from 'node:net';
 import { join } from 'node:path';
 
-import { Client, MusterError } from './client.js';
+import { Client, MusterError, connections } from './client.js';
+import { Fetcher } from './fetch.js';
+import { Registration } from './registration.js';
+import { Resolver } from './resolver.js';
+import { readToken } from './token.js';
 
 export { MusterError };
 
@@ -16,10 +20,46 @@ const BY_HAND = 'unix:/var/lib/muster/agent.sock';
 const PACKAGED = 'unix:/run/muster/agent.sock';
 
 export class Muster extends Client {
-  constructor(agent = process.env.MUSTER_AGENT || undefined, options) {
-    const open = agent === undefined ? finder((found) => { this.agent = found; }) : opener(agent);
-    super(agent ?? BY_HAND, open, options);
+  #fetcher = new Fetcher(connections.get(this));
+
+  constructor(agent = process.env.MUSTER_AGENT || undefined, options = {}) {
+    const { token = defaultToken(agent), ca, onRetry, onWarning } = options;
+    const open = agent === undefined ? finder((found) => { this.agent = found; })
+      : opener(agent, ca);
+    super(agent ?? BY_HAND, open, { token, onRetry, onWarning });
+    // Libraries take `fetch` as a plain function.
+    Object.defineProperty(this, 'fetch',
+      { value: this.fetch.bind(this), writable: true, configurable: true });
   }
+
+  async register(name, port, { signal, ...options } = {}) {
+    const registration = new Registration(connections.get(this), name, port, options);
+    await registration.start(signal);
+    return { close: () => registration.close() };
+  }
+
+  async resolve(name, { tag, near, signal } = {}) {
+    const resolver = new Resolver(connections.get(this), name, tag);
+    await resolver.ready(signal).catch((error) => {
+      resolver.close();
+      throw error;
+    });
+    return {
+      get instances() { return resolver.instances; },
+      get warning() { return resolver.warning; },
+      pick: () => resolver.pick(near),
+      close: () => resolver.close(),
+    };
+  }
+
+  fetch(input, options) {
+    return this.#fetcher.fetch(input, options ?? {});
+  }
+}
+
+function defaultToken(agent) {
+  const path = process.env.MUSTER_TOKEN_FILE;
+  return path && agent && !parse(agent).socketPath ? readToken(path) : undefined;
 }
 
 // The agent can start later than this program, so each request looks for it until one has answered.
@@ -90,12 +130,13 @@ function isListening(path) {
   });
 }
 
-function opener(agent) {
+function opener(agent, ca) {
   const { path: base, ...target } = parse(agent);
   const { request: begin } = agent.startsWith('https:') ? https : http;
   // Each request has its own connection, so none meets one that the agent is about to close.
-  return (path, { body, ...options }, onArrival) => new Promise((resolve, reject) => {
-    const request = begin({ ...target, path: base + path, agent: false, ...options });
+  return (path, { body, ...options }, onArrival, isBackground) => new Promise((resolve, reject) => {
+    const request = begin({ ...target, path: base + path, agent: false, ca, ...options });
+    if (isBackground) request.on('socket', (socket) => socket.unref());
     request.on('response', (response) => resolve({
       status: response.statusCode,
       retryAfter: response.headers['retry-after'],
