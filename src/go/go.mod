@@ -1,0 +1,3 @@
+module muster.invalid/muster
+
+go 1.19
