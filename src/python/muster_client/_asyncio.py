@@ -15,8 +15,9 @@ from ._lifetime import Resource, Self, spawn
 from ._services import Registration, Resolver
 from ._streams import Listener, Stream
 from ._transport import AsyncTransport, first_list
-from ._types import Event, Gap, Instance, Listing, Member, Owner, Receipt, T
+from ._types import Event, Gap, Instance, Listing, Member, Owner, Receipt
 
+T = TypeVar("T")
 R = TypeVar("R", bound=Resource)
 
 

@@ -3,11 +3,13 @@
 import time
 from abc import abstractmethod
 from collections import deque
-from typing import Callable, Iterator
+from typing import Callable, Iterator, TypeVar
 
 from ._agent import Agent, Backoff, log, segment
 from ._lifetime import Resource, spawn
-from ._types import Event, Gap, Json, Listing, Member, MusterError, T, parse_event, parse_members
+from ._types import Event, Gap, Json, Listing, Member, MusterError, parse_event, parse_members
+
+T = TypeVar("T")
 
 
 class Stream(Resource, Iterator[T]):

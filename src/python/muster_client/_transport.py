@@ -3,12 +3,14 @@
 import asyncio
 import os
 import time
-from typing import Callable, Generic
+from typing import Callable, Generic, TypeVar
 
 import httpx
 
 from ._services import FIRST_LIST_TIMEOUT, Resolver
-from ._types import Json, ResolveError, T
+from ._types import Json, ResolveError
+
+T = TypeVar("T")
 
 # httpx raises these only before it has sent any part of the request.
 NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout)
@@ -58,7 +60,7 @@ class Router(Generic[T]):
         if not connect_timeout > 0:
             raise ValueError(f"connect_timeout must be positive, not {connect_timeout!r}")
         self._resolve, self._connect_timeout = resolve, connect_timeout
-        self._new_pool = lambda: pool_type(**{"limits": LIMITS, **options})
+        self._new_pool: Callable[[], T] = lambda: pool_type(**{"limits": LIMITS, **options})
         # Inherited pools stay referenced, because finalizing them could disturb the parent.
         self._pools = {os.getpid(): self._new_pool()}
 
