@@ -1,5 +1,6 @@
 // The JavaScript driver of the conformance suite. ../README.md describes the protocol.
 
+/* global require */
 const { readFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 

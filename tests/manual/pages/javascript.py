@@ -21,6 +21,11 @@ def lists_the_members(page):
     assert page.output.count(" alive") == 3, page.output
 
 
+@after("node call.mjs")
+def calls_the_service(page):
+    assert "3 in stock" in page.output, page.output
+
+
 @after("node cache.mjs")
 def gets_its_own_event(page):
     job = page.job("node cache.mjs", page.web1)

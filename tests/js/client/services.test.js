@@ -1,0 +1,168 @@
+// `register`, `resolve` and `fetch` with a real agent. tests/clients covers cluster faults.
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import http from 'node:http';
+import net from 'node:net';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
+
+import { Muster } from 'muster-client';
+
+import { readToken } from '../../../src/js/client/token.js';
+import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS } from '../../../tools/examples/testing/timing.js';
+import { FakeAgent } from './fake_agent.js';
+
+const QUIET = { onRetry() {}, onWarning() {} };
+
+let cluster;
+let muster;
+
+before(async () => {
+  cluster = await Cluster.start(1);
+  muster = new Muster(cluster.address(1), QUIET);
+});
+
+after(() => cluster.stop());
+
+const untilStatus = (name, status, count = 1) => until(`${name} is ${status}`,
+  async () => (await muster.services({ name, status })).length === count);
+
+async function serve(t, name, handler, server = http.createServer(handler)) {
+  await once(server.listen(0, cluster.ip(1)), 'listening');
+  t.after(() => {
+    server.close();
+    server.closeAllConnections?.();
+  });
+  await muster.register(name, server.address().port);
+}
+
+async function echo(request, response) {
+  response.end(`${request.method} ${request.url} ${await text(request)}`);
+}
+
+test('fetch sends each kind of body to the instance that accepts a connection', async (t) => {
+  await muster.register('Echo', 1, { weight: 256 });
+  await serve(t, 'Echo', echo);
+  await untilStatus('Echo', 'up', 2);
+  const { fetch } = muster;
+  for (const body of ['ü', new Blob(['ü']), Readable.from([Buffer.from('ü')])]) {
+    const response = await fetch('http://Echo/a?b', { method: 'DELETE', body, duplex: 'half' });
+    assert.equal(await response.text(), 'DELETE /a?b ü');
+  }
+});
+
+test('each instance is tried once if the connection times out', async (t) => {
+  const stall = () => net.createServer((socket) => socket.resume());
+  for (const server of [stall(), stall()]) await serve(t, 'mute', undefined, server);
+  await untilStatus('mute', 'up', 2);
+  await assert.rejects(muster.fetch('https://mute/', { connectTimeout: 50 }),
+    { code: 'unreachable', message: /2 tried.*within 50 ms/ });
+});
+
+test('a request that was sent is not repeated', async (t) => {
+  let count = 0;
+  const handler = (request, response) => {
+    if (request.url === '/') return response.end();
+    count += 1;
+    return response.destroy();
+  };
+  await serve(t, 'once', handler);
+  await serve(t, 'once', handler);
+  await untilStatus('once', 'up', 2);
+  for (let i = 0; i < 20; i += 1) await (await muster.fetch('http://once/')).text();
+  await assert.rejects(muster.fetch('http://once/break'), { code: 'lost' });
+  assert.equal(count, 1);
+});
+
+test('fetch follows redirects, decodes bodies and can be canceled', async (t) => {
+  const large = 'x'.repeat(1e6);
+  await serve(t, 'web', (request, response) => ({
+    '/old': () => response.writeHead(303, { location: '/new' }).end('moved'),
+    '/loop': () => response.writeHead(307, { location: '/loop' }).end(),
+    '/new': () => echo(request, response),
+    '/empty': () => response.writeHead(204).end(),
+    '/zip': () => response.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync(large)),
+    '/endless': () => response.write('x'),
+    '/cut': () => response.write('x', () => response.destroy()),
+  })[request.url]());
+  await untilStatus('web', 'up');
+  const read = async (input) => (await muster.fetch(input)).text();
+  const post = new Request('http://web/old', { method: 'POST', body: 'x' });
+  assert.equal(await read(post), 'GET /new ');
+  assert.equal((await muster.fetch('http://web/old', { redirect: 'manual' })).status, 303);
+  assert.equal(await read('http://web/empty'), '');
+  assert.equal(await read(new URL('http://web/zip')), large);
+  await assert.rejects(read('http://web/loop'), /cannot follow the redirect/);
+  await assert.rejects(read('http://web/cut'), { code: 'lost' });
+  await (await muster.fetch('http://web/endless')).body.cancel();
+  const abort = new AbortController();
+  const response = await muster.fetch('http://web/endless', { signal: abort.signal });
+  abort.abort();
+  await assert.rejects(response.text(), { name: 'AbortError' });
+});
+
+test('background work does not keep a process alive', async (t) => {
+  await serve(t, 'brief', echo);
+  await untilStatus('brief', 'up');
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', `
+    import { Muster } from '${new URL('../../../src/js/client/index.js', import.meta.url)}';
+    const muster = new Muster('${cluster.address(1)}');
+    await muster.register('script', 1);
+    await new Muster('${cluster.folder}/none.sock').register('script', 1);
+    console.log((await muster.fetch('http://brief/')).status);`], { timeout: DEADLINE_MS });
+  assert.equal(stdout, '200\n');
+  await untilStatus('script', 'down');
+});
+
+test('a registration waits for the previous holder, and never drains it', async () => {
+  const first = await muster.register('held', 1, { drain: 0 });
+  await (await muster.register('held', 1)).close();
+  await untilStatus('held', 'up');
+  const next = await muster.register('held', 1, { drain: 0, tags: { v: '2' } });
+  await first.close();
+  const resolver = await muster.resolve('held', { tag: 'v=2' });
+  await until('the next holder is listed', () => resolver.instances.length === 1);
+  await next.close();
+  await until('the list is empty', () => resolver.instances.length === 0);
+  assert.throws(resolver.pick, { code: 'unavailable' });
+  assert.ok(!(await muster.services({ name: 'held' }))[0].failing);
+  resolver.close();
+});
+
+test('invalid arguments are rejected', async () => {
+  for (const [call, message] of [
+    [() => muster.register('web:80'), /'web:80' is not a service name/],
+    [() => muster.register('web', 0), /'0' is not a port/],
+    [() => muster.register('web', 1, { weight: 999 }), /weight/],
+    [() => muster.register('web', 1, { drain: '1s' }), /'1s'/],
+    [() => muster.resolve('web-*'), /not a service name/],
+    [() => muster.resolve('web', { tag: 'v=(' }), /\(/],
+    [() => muster.fetch('http://web:80/'), /not the URL of a service/],
+  ]) await assert.rejects(call, { code: 'bad_request', message });
+});
+
+test('the error for an old agent names the required version', async (t) => {
+  const agent = new FakeAgent(`${cluster.folder}/old.sock`);
+  await agent.start();
+  t.after(() => agent.stop());
+  const error = { code: 'bad_request', message: "unknown parameter 'usable'" };
+  agent.refusals.push([400, {}, { error }]);
+  await assert.rejects(new Muster(agent.path).fetch('http://web/'), /0\.14\.0/);
+});
+
+test('a token file can have comments', async () => {
+  const path = `${cluster.folder}/token`;
+  for (const [content, token] of [['\ufeff# CI\r\na#b # new\r\n', 'a#b'], ['#a\n', '#a']]) {
+    await writeFile(path, content);
+    assert.equal(readToken(path), token);
+  }
+  await writeFile(path, 'a b');
+  assert.throws(() => readToken(path), /one token/);
+});
