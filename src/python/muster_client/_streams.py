@@ -1,5 +1,6 @@
 """Event subscriptions and member watches."""
 
+import threading
 import time
 from abc import abstractmethod
 from collections import deque
@@ -139,6 +140,7 @@ class Listener(Resource):
 
     def __init__(self, agent: Agent, name: str, handler: Callable[[Event | Gap], object]) -> None:
         self._agent, self._handler = agent, handler
+        self._thread_id = 0
         self._events = Subscription(agent, name, None, None)
         super().__init__(agent)
         spawn(self._listen)
@@ -148,6 +150,7 @@ class Listener(Resource):
         self._events.close()
 
     def _listen(self) -> None:
+        self._thread_id = threading.get_ident()
         backoff = Backoff(self._agent, self._scope)
         while not self._events.closed:
             try:
@@ -161,4 +164,7 @@ class Listener(Resource):
                 backoff.wait(error)
 
     def _after_fork(self) -> None:
-        spawn(self._listen)
+        if self._thread_id == threading.get_ident():
+            self.close()  # The handler has forked, and would do so again for the same event.
+        else:
+            spawn(self._listen)
