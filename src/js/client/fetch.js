@@ -104,7 +104,7 @@ export class Fetcher {
 }
 
 /**
- * The URL class would convert the name to lower case.
+ * The URL class would convert a numeric name to an IP address.
  * @param {string} url
  */
 function serviceName(url) {

@@ -361,9 +361,8 @@ export class Muster {
    * Node only. Like the global `fetch`, for http://NAME/PATH or https://NAME/PATH. If it cannot
    * connect, it tries each other instance once. A request that was sent is never repeated.
    *
-   * Pass a string if NAME has capital letters. A certificate must be valid for NAME. A call follows
-   * up to 20 redirects, and fails after 300 s of inactivity. The client keeps the lists of the 100
-   * most recently called services.
+   * A certificate must be valid for NAME. A call follows up to 20 redirects, and fails after 300 s
+   * of inactivity. The client keeps the lists of the 100 most recently called services.
    */
   fetch: Fetch;
 
