@@ -59,6 +59,7 @@ _TAGGED = {
     "dns": "dig, nginx and resolvers find services by name (needs root)",
     "balancers": "nginx, HAProxy, Traefik and Prometheus with the manual's recipes (needs root)",
     "stacks": "deployments and crashes of npm, nginx and scripts under muster run (needs root)",
+    "clients": "the Python, Go and JavaScript clients with real agents (needs root)",
     "library": "libmuster beside agents, and in Python, Redis and other programs (needs root)",
     "sweeps": "statistical runs of the simulator",
     "page": "the web UI and the HTML manual, in Chromium (needs root)",

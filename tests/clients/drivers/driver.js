@@ -4,7 +4,6 @@
 const { readFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 
-const CALL_MS = 5_000;
 
 const registrations = new Map();
 const resolvers = new Map();
@@ -41,7 +40,7 @@ const operations = {
   },
   async call({ url, method, body }) {
     const response = await muster.fetch(url,
-      { method, body: body || undefined, signal: AbortSignal.timeout(CALL_MS) });
+      { method, body: body || undefined });
     return { status: response.status, body: await response.text() };
   },
   members: async () => statuses(await muster.members()),

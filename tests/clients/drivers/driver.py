@@ -71,9 +71,9 @@ class Driver:
             if isinstance(event, Gap):
                 emit(gap=True)
             else:
-                emit(event=event.text, cursor=event.id)
+                emit(event=event.text)
 
-        self.follow(await done(self.muster.subscribe(name, after=cursor)), show)
+        self.follow(await done(self.muster.subscribe(name, cursor=cursor)), show)
 
     async def retained(self, name):
         return {event.key: event.text for event in await done(self.muster.retained(name))}
