@@ -5,8 +5,8 @@ import tarfile
 from pathlib import Path
 
 
-def write(folder: Path, file: Path, date: int) -> Path:
-    """The file unpacks into one folder, which has its name without .tar.gz."""
+def write(folder: Path, file: Path, date: int, top: str = "") -> Path:
+    """The file unpacks into the directory `top`, by default its name without .tar.gz."""
     def plain(entry: tarfile.TarInfo) -> tarfile.TarInfo:
         entry.uid = entry.gid = 0
         entry.uname = entry.gname = "root"
@@ -16,5 +16,5 @@ def write(folder: Path, file: Path, date: int) -> Path:
 
     with gzip.GzipFile(file, "wb", compresslevel=6, mtime=0) as packed:
         with tarfile.TarFile(fileobj=packed, mode="w", format=tarfile.GNU_FORMAT) as tar:
-            tar.add(folder, file.name.removesuffix(".tar.gz"), filter=plain)
+            tar.add(folder, top or file.name.removesuffix(".tar.gz"), filter=plain)
     return file
