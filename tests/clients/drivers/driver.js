@@ -4,7 +4,6 @@
 const { readFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 
-
 const registrations = new Map();
 const resolvers = new Map();
 let muster;
