@@ -33,7 +33,7 @@ class JoiningTest : public testing::Test {
   bool Answer(StreamId stream, JoinVerdict verdict) {
     StreamMessage answer;
     answer.verdict = verdict;
-    answer.other_id = IdOf(7);
+    if (verdict != JoinVerdict::kRetry) answer.other_id = IdOf(7);  // a busy peer names nobody
     answer.other_name = "m7";
     answer.other_address = h_.AddressOf(7);
     const bool is_accepted = joining_.OnAnswer(stream, answer);
@@ -154,6 +154,21 @@ TEST_F(JoiningTest, ABusyPeerIsTriedAgainSoon) {
   for (int round = 0; round < 10; ++round) EXPECT_FALSE(Try(JoinVerdict::kRetry));
   EXPECT_LE(joining_.next() - h_.turn.now, Duration::Millis(200));
   EXPECT_TRUE(h_.Events(EventType::kStopRefused).empty());
+}
+
+TEST_F(JoiningTest, AHostKeepsJoiningWhileASilentMemberHasItsName) {
+  joining_.SetHints({h_.AddressOf(kNodeSeed)});
+  StreamId stream = RunNext().at(0);
+  StreamMessage answer;
+  answer.verdict = JoinVerdict::kRetry;
+  answer.other_id = IdOf(7);
+  for (int second = 0; second < 10; ++second) {
+    h_.Pass(Duration::Seconds(1));
+    EXPECT_FALSE(joining_.OnAnswer(stream, answer));
+    EXPECT_EQ(joining_.state(), JoinState::kJoining);
+    stream = h_.Streamed(Effects::StreamVerb::kOpen).at(0);
+  }
+  EXPECT_TRUE(Answer(stream, JoinVerdict::kAccepted));
 }
 
 TEST_F(JoiningTest, NobodyWaitsForRememberedPeersAfterOneRound) {
