@@ -56,12 +56,8 @@ export class Client {
     });
     this.#onWarning = onWarning ?? ((warning) => console.warn(`muster: ${warning}`));
     this.#sender = new Sender((...request) => this.#call(...request), this.#onRetry);
-    connections.set(this, {
-      call: this.#call.bind(this),
-      read: this.#read.bind(this),
-      warn: this.#warn.bind(this),
-      onRetry: this.#onRetry,
-    });
+    const [call, read, warn] = [this.#call, this.#read, this.#warn].map((each) => each.bind(this));
+    connections.set(this, { call, read, warn, onRetry: this.#onRetry });
   }
 
   status({ signal } = {}) {
@@ -702,9 +698,7 @@ class Sender {
   }
 }
 
-function batchOf(calls) {
-  return `{"events":[${calls.map(({ json }) => json).join()}]}`;
-}
+const batchOf = (calls) => `{"events":[${calls.map(({ json }) => json).join()}]}`;
 
 function utf8Length(text) {
   return /[\u0080-\uffff]/.test(text) ? new TextEncoder().encode(text).length : text.length;
@@ -724,9 +718,7 @@ function parsed(text) {
 }
 
 // The first part of the route, such as 'services'. One member is not a list.
-function kindOf(path) {
-  return /^\/v1\/(members\/|[\w-]+)/.exec(path)[1];
-}
+const kindOf = (path) => /^\/v1\/(members\/|[\w-]+)/.exec(path)[1];
 
 // Many responses have their warning only in the header.
 function withWarning(answer, { warning }) {
@@ -748,12 +740,9 @@ function refused({ status, retryAfter }, text, warning) {
   if (message === "unknown parameter 'negation'") {
     details.hint = 'the tag filters KEY!=VALUE and !KEY require Muster 0.14.0; upgrade the agent';
   }
-  return new MusterError(typeof code === 'string' ? code : codeOfStatus(status), message, details);
-}
-
-function codeOfStatus(status) {
-  if (status === 429) return 'busy';
-  return status === 408 || status >= 500 ? 'unavailable' : 'bad_request';
+  if (typeof code === 'string') return new MusterError(code, message, details);
+  const kind = status === 408 || status >= 500 ? 'unavailable' : 'bad_request';
+  return new MusterError(status === 429 ? 'busy' : kind, message, details);
 }
 
 // An agent before 0.14.0 would match nothing with a negated tag, but it rejects this parameter.
@@ -781,14 +770,10 @@ function payloadField(payload) {
 function withPayload(event) {
   if (event.payload_base64 === undefined) return event;
   const { payload_base64: base64, ...rest } = event;
-  return { ...rest, payload: fromBase64(base64) };
-}
-
-function fromBase64(base64) {
   const binary = atob(base64);
   const bytes = new Uint8Array(binary.length);
   for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
-  return bytes;
+  return { ...rest, payload: bytes };
 }
 
 function toBase64(bytes) {
