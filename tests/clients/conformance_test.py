@@ -232,7 +232,7 @@ class ConformanceTest(rack.RackTest):
 
     def test_members_owners_retained_values_and_cursors(self):
         host, _ = self.rack.start(2)
-        drivers, text = drivers_on(host), 'größe "1"\n\u2028end'
+        drivers, text = drivers_on(host), 'gr\u00f6\u00dfe "1"\n\u2028end'
         owners = [each["member"]["name"] for each in
                   host.ask("GET", "/v1/owners/user%2F7%20%3F?count=2")["owners"]]
         for_each(drivers, lambda driver: subscribe(driver, cursor=driver.language))

@@ -159,7 +159,7 @@ class PythonTest(rack.RackTest):
             warnings = []
             muster = Muster(on_warning=warnings.append)
             http = httpx.Client(transport=muster.transport())
-            for key in "..", "a/b?c#d %", "ü":
+            for key in "..", "a/b?c#d %", "\u00fc":
                 assert muster.owners(key)[0].member == "n1"
             assert muster.members(tags="role:web") == [] and "role:web" in warnings[-1]
             raises(MusterError, "999", muster.register, "web", 80, weight=999)

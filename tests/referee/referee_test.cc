@@ -53,16 +53,6 @@ INSTANTIATE_TEST_SUITE_P(
                   "n=6 join=1; cut at=10 len=12 times=2 gap=10 hosts=1,2,3"),
         std::pair("ASmallRackIsCutOffThreeTimes",
                   "n=12 join=1; cut at=10 len=14 times=3 gap=10 hosts=1,2,3"),
-        std::pair("ASenderLeavesAndAllRestart",
-                  "seed=1024221 n=3 join=1; cut at=23 len=84 how=2 hosts=1; leave at=45 len=9999 "
-                  "hosts=3; off at=64 len=11 hosts=2,3,1"),
-        std::pair(
-            "ASenderFailsAndAllRestart",
-            "seed=1603749 n=7 forget=86400 join=1; pause at=114 len=82 hosts=7; remove at=128 "
-            "len=20 how=1 hosts=6; off at=144 len=9 how=1 hosts=7,5,6,2,4,1,3"),
-        std::pair("AMuteHostImposesAProbationAndForgetsTheMember",
-                  "seed=52073 n=3 forget=60 join=1; loss at=10 len=12 how=60 hosts=3; cut at=16 "
-                  "len=80 how=2 hosts=1"),
         std::pair("AHostIsForgotten", "n=4 forget=60 join=1; cut at=10 len=120 hosts=3"),
         std::pair(
             "AHostIsForgottenOnProbation",
@@ -118,6 +108,21 @@ INSTANTIATE_TEST_SUITE_P(
         std::pair("AHostGoesAwayDuringASecondSplit",
                   "seed=672 n=11 join=1 rtt=94 zone=1,11; cut at=25 len=19 times=2 gap=7 "
                   "hosts=1,11; away at=57 len=112 hosts=4")),
+    [](const auto& parameter) { return parameter.param.first; });
+
+INSTANTIATE_TEST_SUITE_P(
+    FormerMembers, Histories,
+    testing::Values(
+        std::pair("ASenderLeavesAndAllRestart",
+                  "seed=1024221 n=3 join=1; cut at=23 len=84 how=2 hosts=1; leave at=45 len=9999 "
+                  "hosts=3; off at=64 len=11 hosts=2,3,1"),
+        std::pair(
+            "ASenderFailsAndAllRestart",
+            "seed=1603749 n=7 forget=86400 join=1; pause at=114 len=82 hosts=7; remove at=128 "
+            "len=20 how=1 hosts=6; off at=144 len=9 how=1 hosts=7,5,6,2,4,1,3"),
+        std::pair("AMuteHostImposesAProbationAndForgetsTheMember",
+                  "seed=52073 n=3 forget=60 join=1; loss at=10 len=12 how=60 hosts=3; cut at=16 "
+                  "len=80 how=2 hosts=1")),
     [](const auto& parameter) { return parameter.param.first; });
 
 INSTANTIATE_TEST_SUITE_P(

@@ -44,7 +44,7 @@ constexpr size_t kNamedProcessesMax = 8;
 
 TimePoint MonotonicNow() { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }
 
-// Otherwise `pkill -9 -f 'muster run'` would kill the reaper, too.
+// Otherwise, killing `muster run` by its name or command line would kill the reaper, too.
 void SetReaperTitle() {
   constexpr char kTitle[] = "run-reaper";
   prctl(PR_SET_NAME, kTitle);

@@ -2,7 +2,7 @@ module clienttest
 
 go 1.19
 
-// The versions are placeholders for the packages of Debian.
+// The versions are arbitrary, because the packages of Debian replace them.
 require (
 	github.com/golang/protobuf v1.99.0
 	golang.org/x/net v1.99.0

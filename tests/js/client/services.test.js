@@ -52,9 +52,9 @@ test('fetch sends each kind of body to the instance that accepts a connection', 
   await serve(t, 'Echo', echo);
   await untilStatus('Echo', 'up', 2);
   const { fetch } = muster;
-  for (const body of ['ü', new Blob(['ü']), Readable.from([Buffer.from('ü')])]) {
+  for (const body of ['\u00fc', new Blob(['\u00fc']), Readable.from([Buffer.from('\u00fc')])]) {
     const response = await fetch('http://Echo/a?b', { method: 'DELETE', body, duplex: 'half' });
-    assert.equal(await response.text(), 'DELETE /a?b ü');
+    assert.equal(await response.text(), 'DELETE /a?b \u00fc');
   }
 });
 

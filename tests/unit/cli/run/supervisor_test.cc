@@ -260,9 +260,8 @@ TEST_F(SupervisorTest, AServiceThatSomebodyRemovedComesBack) {
   ASSERT_TRUE(UntilLog(3));
   agent_->status = 200;
   ASSERT_TRUE(UntilLog(4));
-  EXPECT_EQ(
-      agent_->log[3],
-      R"(?hold=1 {"tags":{"role":"a"},"check":"","status":"down","reason":"the health check failed with exit code 1"})");
+  EXPECT_EQ(agent_->log[3], R"(?hold=1 {"tags":{"role":"a"},"check":"","status":"down",)"
+                            R"("reason":"the health check failed with exit code 1"})");
   Touch("end");
   EXPECT_EQ(Finish(), 0);
 }
