@@ -285,7 +285,7 @@ export type Fetch =
 export interface Options {
   /**
    * For an agent at http: or https:, from its file of --http-tokens. In Node, the default is read
-   * from the file that MUSTER_TOKEN_FILE names.
+   * from the file that MUSTER_TOKEN_FILE names, once the agent requires a token.
    */
   token?: string;
   /** Node only: the CA certificates to trust for an agent at https:, in PEM format. */

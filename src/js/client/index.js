@@ -11,7 +11,7 @@ import { Client, MusterError, connections } from './client.js';
 import { Fetcher } from './fetch.js';
 import { Registration } from './registration.js';
 import { Resolver } from './resolver.js';
-import { readToken } from './token.js';
+import { withTokenFile } from './token.js';
 
 export { MusterError };
 
@@ -23,10 +23,11 @@ export class Muster extends Client {
   #fetcher = new Fetcher(connections.get(this));
 
   constructor(agent = process.env.MUSTER_AGENT || undefined, options = {}) {
-    const { token = defaultToken(agent), ca, onRetry, onWarning } = options;
     const open = agent === undefined ? finder((found) => { this.agent = found; })
-      : opener(agent, ca);
-    super(agent ?? BY_HAND, open, { token, onRetry, onWarning });
+      : opener(agent, options.ca);
+    const isTcp = agent !== undefined && !parse(agent).socketPath;
+    const tokenFile = isTcp && options.token === undefined && process.env.MUSTER_TOKEN_FILE;
+    super(agent ?? BY_HAND, tokenFile ? withTokenFile(open, tokenFile) : open, options);
     // Libraries take `fetch` as a plain function.
     Object.defineProperty(this, 'fetch',
       { value: this.fetch.bind(this), writable: true, configurable: true });
@@ -55,11 +56,6 @@ export class Muster extends Client {
   fetch(input, options) {
     return this.#fetcher.fetch(input, options ?? {});
   }
-}
-
-function defaultToken(agent) {
-  const path = process.env.MUSTER_TOKEN_FILE;
-  return path && agent && !parse(agent).socketPath ? readToken(path) : undefined;
 }
 
 // The agent can start later than this program, so each request looks for it until one has answered.

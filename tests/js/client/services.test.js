@@ -166,3 +166,34 @@ test('a token file can have comments', async () => {
   await writeFile(path, 'a b');
   assert.throws(() => readToken(path), /one token/);
 });
+
+test('MUSTER_TOKEN_FILE affects only requests that need a token', async (t) => {
+  let valid = 'first';
+  let sent = 0;
+  const server = http.createServer(async (request, response) => {
+    await text(request);
+    const { method, headers: { authorization } } = request;
+    const isAllowed = authorization ? authorization === `Bearer ${valid}` : method === 'GET';
+    if (isAllowed && method === 'POST') sent += 1;
+    response.writeHead(isAllowed ? 200 : 403)
+      .end(JSON.stringify(isAllowed ? { id: '1' } : { error: { code: 'forbidden' } }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  const path = `${cluster.folder}/default-token`;
+  process.env.MUSTER_TOKEN_FILE = path;
+  t.after(() => delete process.env.MUSTER_TOKEN_FILE);
+  const client = new Muster(`127.0.0.1:${server.address().port}`, QUIET);
+  await client.status();
+  await assert.rejects(client.send('a'), { code: 'forbidden', message: /default-token/ });
+  for (const content of ['', 'wrong', '\u20ac']) {
+    await writeFile(path, content);
+    await assert.rejects(client.send('a'), { code: 'forbidden' });
+    await client.status();
+  }
+  for (valid of ['first', 'rotated']) {
+    await writeFile(path, valid);
+    await client.send('a');
+  }
+  assert.equal(sent, 2);
+});
