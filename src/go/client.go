@@ -21,8 +21,6 @@ import (
 	"log"
 	"net/http"
 	"net/url"
-	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -171,17 +169,12 @@ func (c *Client) newRequest(agent *endpoint, r request) (*http.Request, error) {
 	if r.lastEventID != "" {
 		req.Header.Set("Last-Event-ID", r.lastEventID)
 	}
-	token := c.Token
-	if file := os.Getenv("MUSTER_TOKEN_FILE"); token == "" && file != "" {
-		content, err := os.ReadFile(file)
-		if err != nil {
-			return nil, &Error{Code: CodeBadRequest, Err: err,
-				Message: "cannot read the token", Hint: "check MUSTER_TOKEN_FILE"}
-		}
-		token = string(content)
+	token, err := c.token(agent)
+	if err != nil {
+		return nil, err
 	}
 	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(token))
+		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	return req, nil
 }

@@ -21,6 +21,7 @@ const (
 
 type endpoint struct {
 	address, url string
+	isTCP        bool
 	transport    *http.Transport
 }
 
@@ -55,7 +56,7 @@ func (c *Client) locate() (agent *endpoint, err error) {
 		}
 		return conn, nil
 	}
-	c.endpoint = &endpoint{address, base, &http.Transport{
+	c.endpoint = &endpoint{address, base, socket == "", &http.Transport{
 		DialContext:         dial,
 		TLSClientConfig:     c.TLSConfig,
 		TLSHandshakeTimeout: agentDialTimeout,

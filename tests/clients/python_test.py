@@ -177,6 +177,27 @@ class PythonTest(rack.RackTest):
             assert http.get("http://Shop/").is_success
         """)
 
+    def test_python_token_file_can_have_comments(self):
+        self.execute(r"""
+            def respond(self):
+                seen.append(self.headers["Authorization"])
+                self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n{"members": []}')
+                self.close_connection = True
+
+            def members(content):
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write(content)
+                Muster(f"127.0.0.1:{server.server_port}").members()
+
+            Echo.do_GET, seen = respond, []
+            path = os.environ["MUSTER_TOKEN_FILE"] = os.environ["MUSTER_AGENT"] + ".token"
+            members("\ufeff# CI\r\na#b # new\r\n")
+            members("#a\n")
+            for content in "", "a b":
+                raises(MusterError, "one token", members, content)
+            assert seen == ["Bearer a#b", "Bearer #a"]
+        """)
+
     def test_python_handler_that_forks_does_not_run_in_its_child(self):
         self.execute("""
             def handle(event):

@@ -113,10 +113,7 @@ class Agent:
     def _authorization(self, is_tcp: bool) -> dict[str, str]:
         token = self._token
         if token is None and self._token_file and is_tcp:
-            try:
-                token = Path(self._token_file).read_text(errors="replace")
-            except OSError as error:
-                raise MusterError("forbidden", f"cannot read MUSTER_TOKEN_FILE: {error}") from error
+            token = _read_token(self._token_file)
         if token and not re.fullmatch(r"[!-~]+", token.strip()):
             raise MusterError("forbidden", "the token contains spaces or non-ASCII characters",
                               "pass only the token, without its permission")
@@ -167,6 +164,21 @@ class Backoff:
             self._agent.warn(f"{error} (retrying)")
         self._scope.canceled.wait(self._delay * random.uniform(0.5, 1))
         self._delay = min(2 * self._delay, 0.5 if error.is_temporary else 5)
+
+
+def _read_token(path: str) -> str:
+    """Reads a token file in the format that the commands accept."""
+    try:
+        text = Path(path).read_text("utf-8", "replace").removeprefix("\ufeff")
+    except OSError as error:
+        raise MusterError("forbidden", f"cannot read MUSTER_TOKEN_FILE: {error}") from error
+    words = text.split()
+    if len(words) > 1:  # A single word is the token, even if it begins with '#'.
+        words = re.sub(r"(^|\s)#.*", "", text).split()
+    if len(words) != 1:
+        raise MusterError("forbidden", f"the token file {path} must contain exactly one token",
+                          "check MUSTER_TOKEN_FILE")
+    return words[0]
 
 
 def _present(values: Json) -> Json:

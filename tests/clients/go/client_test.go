@@ -120,6 +120,27 @@ func TestErrors(t *testing.T) {
 	equal(t, errors.Is(err, context.Canceled), true)
 }
 
+func TestTokenFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "token")
+	t.Setenv("MUSTER_TOKEN_FILE", path)
+	must(agent.Members(ctx, nil)) // The Unix socket does not need the missing file.
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"members": [{"name": %q}]}`, r.Header.Get("Authorization"))
+	}))
+	defer server.Close()
+	client := muster.Client{Agent: server.URL}
+	for content, token := range map[string]string{
+		"\ufeff# CI\r\na#b # new\r\n": "a#b", "#a\n": "#a", "a\nb": "", "": "",
+	} {
+		equal(t, os.WriteFile(path, []byte(content), 0o600) == nil, true)
+		if members, err := client.Members(ctx, nil); token == "" {
+			equal(t, muster.ErrorCode(err), muster.CodeForbidden)
+		} else {
+			equal(t, must(members, err)[0].Name, "Bearer "+token)
+		}
+	}
+}
+
 func TestCursorRedeliversUnconfirmedBinaryEvent(t *testing.T) {
 	options := &muster.SubscribeOptions{Cursor: "jobs"}
 	events := agent.Subscribe(ctx, "job", options)
