@@ -6,11 +6,11 @@
 
 namespace muster::api {
 
-// A host name in the form in which names are compared: lower case, without a trailing dot. Nullopt
-// unless it has at most 253 letters, digits, '-', '_' and dots, with 1 to 63 between two dots.
+// Normalizes a host name for comparison: lower case, without a trailing dot. Returns nullopt unless
+// it consists of at most 253 letters, digits, '-', '_' and dots, in labels of 1 to 63 characters.
 std::optional<std::string> ParseHostName(std::string_view text);
 
-// The same for a Host header, in which a port may follow the name.
+// Like ParseHostName, but for a Host header, in which a port may follow the name.
 std::optional<std::string> NameInHostHeader(std::string_view header);
 
 }  // namespace muster::api
