@@ -10,11 +10,12 @@
 
 namespace muster::api {
 
-// Why a request did not get an answer. `system_error` is an errno, or 0. `detail` is libcurl's
-// text, which alone tells the failures of TLS apart.
+// Converts a libcurl failure into an Error for the user. `system_error` is an errno, or 0. `detail`
+// is libcurl's error text, which is the only way to tell some TLS failures apart.
 Error TransferError(CURLcode code, int system_error, std::string_view detail);
 
-// The same for a request that has timed out. Over TCP, it may not have come as far as the agent.
+// How far a request got before it timed out: the host name was not resolved (kNothing), the
+// connection was not established (kAddress), or the response did not arrive (kAgent).
 enum class Reached : uint8_t { kNothing, kAddress, kAgent };
 Error TimeoutError(Reached reached, Duration timeout);
 
