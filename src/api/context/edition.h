@@ -10,34 +10,37 @@
 
 namespace muster::api {
 
-// The answer to a read, as it is at one moment. All its readers share the work and the memory: each
-// calls Step until the answer is complete, and a copy of a Cord copies no text.
+// A cached response: the result of a read request at one moment. Clients that send the same request
+// share it, so it is built and stored only once. It is built incrementally, and callers must call
+// Step until that returns true before they use the result.
 struct Edition {
-  // Does a small piece of the work, if there is any left. True: the edition is complete.
+  // Does a small part of the remaining work. Returns true if the response is complete.
   bool Step();
-  // Completes it. `tag` becomes the weak ETag of a reply that is no error.
+  // Stores the finished response. If its status is 200, `tag` becomes its weak ETag.
   void Finish(Reply answer, uint64_t tag);
-  // The client has this ETag already.
+  // Returns whether the request's If-None-Match header matches the ETag of this response.
   bool IsKnownTo(const Request& request) const;
-  // 304 if the client knows it.
+  // Returns the response, with status 304 if the client already has it.
   Reply ReplyTo(const Request& request) const;
 
-  uint64_t version = 0;                // of its subject
-  std::function<bool(Edition&)> work;  // true after its last step; null: complete
-  // Of a complete edition:
+  uint64_t version = 0;                // the version of the member or service list
+  std::function<bool(Edition&)> work;  // returns true after its last step; then set to null
+  // The following fields are valid only when the response is complete.
   Reply reply;
-  absl::Cord items;   // of a list, with commas between them
-  uint64_t news = 0;  // a digest of all that wakes a reader: no measured values
+  absl::Cord items;   // the JSON items of a list, separated by commas
+  uint64_t news = 0;  // a content digest without measurements; a change wakes blocking reads
 };
 
-// Makes the editions for one path and query.
+// A response builder for one path and query string. It remembers its last response (Edition), so
+// that it can reuse whatever has not changed.
 class Editor {
  public:
   virtual ~Editor() = default;
-  // The edition of this moment; the last one again, if it is still right. Later changes do not
-  // matter to it. It can outlive the editor. Without `reader`, only a new version needs to show.
+  // Returns a snapshot of the current state, or the previous one if that is still valid. The result
+  // may outlive this object. If `reader` is null, it may omit changes that leave the version as it
+  // is.
   virtual std::shared_ptr<Edition> Current(const Request* reader) = 0;
-  // About how much memory it keeps for the next edition.
+  // Returns the approximate size of the data that is cached for the next response.
   virtual size_t bytes() const = 0;
 };
 

@@ -10,18 +10,19 @@
 
 namespace muster::api {
 
-// Requests that wait until their list is whole. So a client that never reads a warning is right,
-// too.
+// Delays read requests while the list that they need is still being synchronized. This protects
+// clients that ignore the warning on an incomplete list. The backend and the timers must outlive
+// this object, and the owner must call End before destroying it.
 class HeldReads {
  public:
-  // No event tells that a list has become whole.
+  // The polling interval. Polling is necessary because no event reports the end of synchronization.
   static constexpr Duration kLookEvery = Duration::Millis(5);
 
   HeldReads(const Backend* backend, Timers* timers) : backend_(*backend), timers_(*timers) {}
 
-  // `go_on` runs when the list is no longer on its way, or at `until`.
+  // Calls `go_on` when `list` is no longer being synchronized, or when `until` has passed.
   void Add(standing::List list, TimePoint until, std::function<void()> go_on);
-  // Lets all go on now.
+  // Resumes all waiting requests immediately.
   void End();
 
  private:

@@ -9,37 +9,39 @@
 
 namespace muster::api {
 
-// An answer whose text is made piece by piece, only when the client can take more. So a client that
-// does not read costs no time, and no memory beyond one piece.
+// The base class for a response body that is generated piece by piece, only when the client can
+// accept more. A client that does not read therefore costs no CPU time, and at most one buffered
+// piece.
 class LazyAnswer : public ByteSource {
  public:
   using List = std::list<LazyAnswer*>;
 
-  // The answer stands in `open` until its last byte is read, or it is destroyed. `open` must
-  // outlive it.
+  // Adds this response to `open` until its last byte is read or it is destroyed. `open` must
+  // outlive this object.
   LazyAnswer(List* open, std::weak_ptr<Exchange> exchange);
   ~LazyAnswer() override { Unlist(); }
   LazyAnswer(const LazyAnswer&) = delete;
   LazyAnswer& operator=(const LazyAnswer&) = delete;
 
-  // Neither of these two changes `open`. The first sends a space if the client waits for more.
+  // Sends a space as a keepalive if the client is waiting for data. Overrides of Beat and End must
+  // not modify the `open` list.
   virtual void Beat();
-  // The server stops.
+  // Ends the response early, because the server is stopping.
   virtual void End() = 0;
 
   size_t Read(char* to, size_t max) final;
   bool finished() const final { return piece_.empty() && is_complete(); }
 
  protected:
-  // Empty: there is none at present.
+  // Returns the next piece of the body, or an empty string if none is available yet.
   virtual std::string NextPiece() = 0;
-  // NextPiece has nothing more, also later.
+  // Returns true if NextPiece will never return more data.
   virtual bool is_complete() const = 0;
-  // Call it when there is a new piece, or the answer has become complete.
+  // Subclasses must call this when a new piece is available or the response has become complete.
   void Wake();
-  // Null: the client is gone.
+  // Returns null if the client has disconnected.
   std::shared_ptr<Exchange> exchange() const { return exchange_.lock(); }
-  // Leaves `open` early.
+  // Removes this response from the `open` list.
   void Unlist();
 
  private:
@@ -47,8 +49,8 @@ class LazyAnswer : public ByteSource {
   List::iterator position_;
   std::weak_ptr<Exchange> exchange_;
   std::string piece_;
-  size_t taken_ = 0;      // of `piece_`
-  bool is_idle_ = false;  // the last read took all; the client waits for Exchange::Wake
+  size_t taken_ = 0;      // the number of bytes of `piece_` that have been read
+  bool is_idle_ = false;  // Read ran out of data, so the connection waits for Exchange::Wake
 };
 
 }  // namespace muster::api

@@ -14,46 +14,49 @@
 
 namespace muster::api {
 
-// The members of one moment, in the order of lists and cut into blocks. The ids decide where a
-// block ends, so a member that changes, comes or goes leaves the other blocks as they were.
+// A sorted snapshot of the member list, divided into blocks whose JSON can be cached. Block
+// boundaries depend on member ids, so a member that changes, joins or leaves normally invalidates
+// only one block. Callers must call Step until it returns true before they read the blocks.
 class Roster {
  public:
   struct Block {
     std::vector<Listed> members;  // never empty
-    uint64_t key = 0;             // a digest of all that a list shows of them
+    uint64_t key = 0;             // a digest of these members' data, used as the cache key
   };
 
-  // `backend` must be there for each Step.
+  // `backend` must remain valid until the last call to Step.
   explicit Roster(const Backend& backend) : backend_(backend), walk_(backend) {}
 
-  // Does a small piece of the work, if there is any left. True: the blocks are complete.
+  // Does a small part of the remaining work. Returns true if the blocks are complete.
   bool Step();
   const std::vector<Block>& blocks() const { return blocks_; }
 
  private:
   const Backend& backend_;
-  std::optional<MemberWalk> walk_;  // until the blocks are complete
+  std::optional<MemberWalk> walk_;  // reset when the blocks are complete
   std::vector<Block> blocks_;
   bool is_block_full_ = true;
 };
 
-// Gives all lists of members the same roster, for as long as it is right.
+// Caches the latest member snapshot (Roster), so that all member list requests share it until it
+// becomes stale.
 class Rosters {
  public:
-  // How old the round trips in a list can be.
+  // How long the round-trip times in a snapshot count as current.
   static constexpr Duration kRoundTripsFor = Duration::Seconds(1);
 
+  // Which data must be current for the cached snapshot to be reused.
   enum class Need : uint8_t {
-    kVersion,  // other changes, such as a member's health, can be as old as the round trips
-    kAll,      // also what changes without a version
+    kVersion,  // unversioned data, such as a member's health, may be kRoundTripsFor old
+    kAll,      // unversioned data must be current, too
     kAllButRoundTrips
   };
 
-  // `backend` must outlive it.
+  // `backend` must outlive this object.
   explicit Rosters(const Backend* backend) : backend_(*backend) {}
 
   const std::shared_ptr<Roster>& Current(Need need);
-  // Rises with each new roster.
+  // Returns a counter that increases with each new snapshot.
   uint64_t number() const { return number_; }
 
  private:
@@ -67,8 +70,9 @@ class Rosters {
   TimePoint made_;
 };
 
-// Digests of what a list shows of a member. The first has no measured values. The second is for
-// the ETag: it adds the health, and whether there is a round trip.
+// NewsOf returns a digest of a member's list entry without measured values, which decides whether
+// blocking reads wake up. TagOf extends it for the ETag with the member's health and with whether a
+// round-trip time is known.
 uint64_t NewsOf(const Backend& backend, const core::MemberView& member, std::string_view shown);
 uint64_t TagOf(uint64_t news, const core::MemberView& member);
 
