@@ -11,15 +11,16 @@
 
 namespace muster::api {
 
-// Whether the client decides how long this request lasts: an event stream, a held service, a
-// query, the stream of queries, or a request with `wait`.
+// Returns whether the request is long-lived, which means that the client controls its duration: an
+// event stream, a held service, a query, the stream of queries, or a request with `wait`.
 bool IsLong(const Request& request);
 
-// The number of long connections at which this caller gets no further one.
+// Returns the number of open long-lived requests at which new ones from this caller are rejected.
 size_t LongMaxFor(const Limits& limits, Caller caller);
 
-// Counts the long connections of all listeners. The last twelfth of the places is for the agent's
-// user and root. The twelfth before it is also for the other users of the unix socket.
+// Slots for long-lived requests, shared by all listeners. So that remote clients cannot lock out
+// local ones, a twelfth of the slots is reserved for the agent's user and root, and another twelfth
+// for any user of the Unix socket. Each successful Take must be paired with a Release.
 class LongPlaces {
  public:
   // `limits` must outlive this object.
@@ -27,9 +28,10 @@ class LongPlaces {
                       std::function<bool(const Request&)> would_wait = nullptr)
       : limits_(limits), would_wait_(std::move(would_wait)) {}
 
-  // Whether this short request would rather wait now. Without a place, it is answered at once.
+  // Returns whether this normally short request should wait for its list to be synchronized.
+  // Waiting needs a slot; if none is free, the request is served immediately.
   bool WouldWait(const Request& request) const { return would_wait_ && would_wait_(request); }
-  // False if there is no place for this caller.
+  // Acquires a slot. Returns false if none is available to this caller.
   bool Take(Caller caller);
   void Release() { --taken_; }
   // Take can call `drop` to free the slot of this client, instead of failing.
@@ -37,7 +39,7 @@ class LongPlaces {
     droppable_[client] = std::move(drop);
   }
   void RemoveDroppable(const void* client) { droppable_.erase(client); }
-  // The response after Take has failed. Logs the reason, at most once a minute.
+  // Returns the error response for a failed Take. Logs the reason, at most once a minute.
   Reply Refuse(Caller caller, TimePoint now);
   size_t taken() const { return taken_; }
 

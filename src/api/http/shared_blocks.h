@@ -10,15 +10,16 @@
 
 namespace muster::api {
 
-// Holds equal parts of answers once, for as long as any answer has them. So many slow readers of a
-// long list cost about as much memory as one.
+// Deduplicates blocks of response text, so that many slow readers of a long list use about as much
+// memory as one. A block is freed with the last Cord that refers to it. This class is not
+// thread-safe.
 class SharedBlocks {
  public:
   absl::Cord Share(std::string text);
   size_t size() const { return blocks_->size(); }
 
  private:
-  // A key points into its value. Cords can outlive this object.
+  // Each key is a view of its value. The map is shared because the Cords can outlive this object.
   using Blocks = LookupMap<std::string_view, std::weak_ptr<const std::string>>;
   std::shared_ptr<Blocks> blocks_ = std::make_shared<Blocks>();
 };

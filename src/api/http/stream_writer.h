@@ -21,19 +21,20 @@ namespace muster::api {
 
 class StreamWriter;
 
-// The streams of a listener that have something to send. They send it in the next turn of the
-// loop, so all events of one turn take one write. They share limits.slice, and one buffer.
+// Schedules and batches the writes of one listener's streams, because a system call costs far more
+// than an event. Streams write in the next loop iteration, so all events of one iteration need one
+// write. They share one buffer and the time budget limits.slice.
 //
-// A write costs far more than an event in it. So streams write in rounds, each once in a round, and
-// a round lasts limits.round_per_stream for each stream that has written. Among many streams, quick
-// events then share a write. A stream that has not written in this round never waits.
+// Writes are also grouped into rounds. A stream flushes once per round, and a round lasts
+// limits.round_per_stream for each stream that has written, so batches grow with the number of busy
+// streams. A stream that has not written in the current round is never delayed.
 class WriteQueue {
  public:
   // `limits` must outlive the queue.
   WriteQueue(uv_loop_t* loop, const Limits* limits);
-  // Only after all its writers are gone.
+  // Closes the libuv handles. All writers of this queue must have been destroyed.
   void Close();
-  // System calls that have sent something.
+  // Returns the number of system calls that have sent data.
   size_t writes() const { return writes_; }
 
  private:
@@ -45,19 +46,19 @@ class WriteQueue {
   const Limits* limits_;
   runtime::Handle<uv_idle_t> next_turn_;
   std::list<StreamWriter*> ready_;
-  std::list<StreamWriter*> resting_;  // have something for the next round
+  std::list<StreamWriter*> resting_;  // writers with data that must wait for the next round
   std::list<StreamWriter*> others_;
   uint64_t round_ = 1;
-  int64_t written_ = 0;    // streams that have written in this round
-  uint64_t began_ms_ = 0;  // when the first of them did, on the loop's clock
+  int64_t written_ = 0;    // the number of streams that have written in this round
+  uint64_t began_ms_ = 0;  // the loop time of the first write in this round
   runtime::Timer round_end_;
   std::vector<char> buffer_;  // empty until the first stream
   size_t writes_ = 0;
 };
 
-// Writes the body of an endless answer to its socket, while libmicrohttpd has suspended the
-// connection. To resume it for each event would cost several system calls, and a walk through all
-// suspended connections.
+// Writes the body of a streaming response directly to its socket. Going through libmicrohttpd would
+// cost several system calls per event, and a scan of all suspended connections. The caller must
+// keep the connection suspended, and the queue must outlive the writer.
 class StreamWriter {
  public:
   struct Socket {
@@ -66,17 +67,18 @@ class StreamWriter {
     bool is_chunked = true;       // false for HTTP/1.0
   };
 
-  // `ended` runs once, and must not destroy the writer. `is_whole`: the source has finished, and
-  // all of it is sent. Otherwise the client is gone, or has read nothing for limits.idle_timeout.
+  // `ended` is called once, and must not destroy the writer. `is_whole` is true if the stream ended
+  // with all data sent, and false if the client disconnected or read nothing for
+  // limits.idle_timeout.
   StreamWriter(WriteQueue* queue, const Socket& socket, std::shared_ptr<ByteSource> source,
                std::function<void(bool is_whole)> ended);
   ~StreamWriter();
   StreamWriter(const StreamWriter&) = delete;
   StreamWriter& operator=(const StreamWriter&) = delete;
 
-  // The source has more, or has finished.
+  // Call this when the source has more data or has finished.
   void Wake();
-  // Ends the stream as soon as the source has nothing more.
+  // Ends the stream as soon as the source's pending data has been sent.
   void Finish();
 
  private:
@@ -84,21 +86,21 @@ class StreamWriter {
   void MoveTo(std::list<StreamWriter*>* list);
   void SetReady(bool is_ready) { MoveTo(is_ready ? &queue_->ready_ : &queue_->others_); }
   void Write();
-  // The next bytes of the source as a chunk, in the buffer of the queue.
+  // Reads the next HTTP chunk from the source. The result points into the queue's shared buffer.
   std::string_view ReadChunk();
-  // Returns the part that the socket has not taken, or nothing if the connection is broken.
+  // Returns the bytes that the socket did not accept, or nullopt if the connection is broken.
   std::optional<std::string_view> Send(std::string_view bytes);
   void Watch(int events);
   void End(bool is_whole);
 
   WriteQueue* queue_;
-  std::list<StreamWriter*>* list_;  // one of the lists of the queue
+  std::list<StreamWriter*>* list_;  // the list in `queue_` that contains this writer
   std::list<StreamWriter*>::iterator position_;
-  uint64_t round_ = 0;  // the last one in which it has sent all that the source had
+  uint64_t round_ = 0;  // the last round in which this writer sent all pending data
   const Socket socket_;
   std::shared_ptr<ByteSource> source_;
-  std::function<void(bool)> ended_;  // null after the end
-  std::string unsent_;               // the rest of a chunk
+  std::function<void(bool)> ended_;  // null after the stream has ended
+  std::string unsent_;               // the part of a chunk that the socket did not accept
   runtime::Handle<uv_poll_t> poll_;
   runtime::Timer stall_;     // runs while the socket is full
   bool is_drained_ = false;  // the last read has emptied the source
