@@ -7,10 +7,11 @@
 
 namespace muster::api {
 
-// "web-1, web-2, web-3 and 9 others". With `all`, no name is omitted.
+// Joins names, as in "a, b, c, d, e and 9 others". If `all` is true, no name is omitted.
 std::string ListNames(const std::vector<std::string>& names, bool all);
 
-// "web-1, web-2 failed together: the host is down or unreachable". The text is not escaped.
+// Returns a one-line description, such as "web-1, web-2 failed together: the host is down or
+// unreachable". The text is not escaped.
 std::string Summarize(const Incident& incident, bool all);
 
 }  // namespace muster::api

@@ -16,21 +16,22 @@ namespace muster::api {
 template <typename Value>
 using InSteps = std::function<std::optional<Value>()>;
 
-// The zones that were lost in the past.
+// Past zone outages. They are not stored, so they are reconstructed from the event history.
 struct ZoneLosses {
   std::vector<LostZone> losses;
-  std::map<std::string, size_t> by_event;  // from the id of a `member.failed` to its loss
+  std::map<std::string, size_t> by_event;  // maps `member.failed` event ids to indexes in `losses`
 };
 
-// Without such an event, no loss has a part in these events.
+// Returns whether a member with a zone failed in `events`. If none did, the caller can skip
+// FindZoneLosses.
 bool HasFailureInZone(const std::vector<EventAnswer>& events);
 
-// Rebuilds the lists of members of the past. `events` must be those of all members, up to now.
-// `members` and `status` are the present ones.
+// Finds zone outages by replaying the history of the member list. `events` must cover all members
+// up to the present. `members` and `status` describe the current state.
 ZoneLosses FindZoneLosses(const std::vector<EventAnswer>& events,
                           const std::vector<MemberAnswer>& members, const StatusAnswer& status);
-// The same in steps. `next_member` returns one member per call, and then nullopt. The other
-// arguments must outlive the result.
+// The incremental form of FindZoneLosses. `next_member` must return one member per call, and then
+// nullopt. The other arguments must outlive the result.
 InSteps<ZoneLosses> FindZoneLossesInSteps(const std::vector<EventAnswer>& events,
                                           std::function<std::optional<MemberAnswer>()> next_member,
                                           const StatusAnswer& status);
