@@ -15,19 +15,21 @@
 
 namespace muster::api {
 
-// Chooses the members that a query accounts for, in small steps. A member that is not up is among
-// them only if it is named exactly, or by Everybody().
+// Selects the target members of a query. It works incrementally, so that a large cluster does not
+// block the event loop. A member that is not up is selected only by its exact name or id, or by
+// AllExceptLeft().
 class Audience {
  public:
-  // All members that have not left.
+  // Selects all members that have not left the cluster.
   static Audience Everybody();
-  // All `tags` must match, and one of `members` if there are any: a name, an id or a glob.
-  // kInvalidArgument names the bad one.
+  // Selects the members that match all `tags` and, unless `members` is empty, one of its names, ids
+  // or globs. Returns kInvalidArgument if a filter is invalid.
   static absl::StatusOr<Audience> Of(const std::vector<std::string>& tags,
                                      const std::vector<std::string>& members);
 
-  // Does a small piece of the work, and adds to `chosen` in the order of names. True: it is
-  // complete. kNotFound: nobody matches. Other errors are those of FindMember.
+  // Does a small part of the work, and appends matches to `chosen` in name order. Returns true when
+  // the selection is complete. Fails with kNotFound if no member matches, or with FindMember's
+  // error.
   absl::StatusOr<bool> Step(const Backend& backend, std::vector<Listed>* chosen);
 
  private:
@@ -39,10 +41,10 @@ class Audience {
   TagFilter tags_;
   std::vector<Pattern> globs_;
   std::vector<std::string> names_;
-  size_t looked_up_ = 0;  // of `names_`
+  size_t looked_up_ = 0;  // the number of `names_` that have been resolved
   std::set<HostId> named_;
   std::optional<MemberWalk> walk_;
-  std::string words_;  // the choice, for errors
+  std::string words_;  // describes the filters in error messages
 };
 
 }  // namespace muster::api

@@ -6,8 +6,8 @@
 
 #include "src/api/schema/json.h"
 
-// Writes the same text as DumpJson(ToJson(value)), but builds no tree. That is several times
-// faster, which matters for what is written once per user event.
+// AppendJson writes the same text as DumpJson(ToJson(value)), but builds no JSON tree. That is
+// several times faster, which matters for code that runs for every user event.
 
 namespace muster::api {
 
@@ -15,7 +15,7 @@ void AppendJson(const std::string& text, std::string* out);
 
 inline void AppendJson(bool value, std::string* out) { *out += value ? "true" : "false"; }
 
-// For a struct whose fields are strings, booleans, other such structs, or IfSet of these.
+// Appends a struct whose fields are strings, booleans, other such structs, or IfSet of these.
 template <HasFields T>
 void AppendJson(T& value, std::string* out) {
   *out += '{';
@@ -33,7 +33,7 @@ void AppendJson(T& value, std::string* out) {
   *out += '}';
 }
 
-// Other types, such as numbers, would be converted to bool.
+// Rejects other types, such as numbers, which would otherwise be converted to bool.
 template <typename T>
 requires(!HasFields<T> && !std::is_same_v<T, bool> &&
          !std::is_same_v<T, std::string>) void AppendJson(T& value, std::string* out) = delete;

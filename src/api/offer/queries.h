@@ -2,7 +2,7 @@
 
 #include "src/member/model/queries.h"  // IWYU pragma: export
 
-// The queries of the member, as the API offers them.
+// Imports the model's query types into the namespace `api`.
 
 namespace muster::api {
 

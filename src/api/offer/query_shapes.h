@@ -11,7 +11,7 @@
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
 
-// Fills in the answers of ../schema/queries.h.
+// These functions convert queries and their results into the API structs of ../schema/queries.h.
 
 namespace muster::api {
 
@@ -19,24 +19,24 @@ inline constexpr const char* kQueryResults[] = {kQueryAnswered, kQueryFailed, kQ
                                                 kQueryTooOld,   kQuerySilent, kQueryGone,
                                                 kQueryDropped};
 
-// One of kQueryResults.
+// Returns the API's name for `status`, which is one of kQueryResults.
 std::string_view ResultWord(core::QueryResult::Status status);
-// Why a member has not answered; empty if it has. Equal causes have equal texts, so that
-// readers can group them.
+// Explains why a member did not respond successfully, or returns an empty string if it did. Equal
+// causes have equal texts, so that clients can group them.
 std::string ResultDetail(const core::QueryResult& result);
-// Without `member` and `after_ms`.
+// Converts a result for the API. The caller must fill in `member` and `after_ms`.
 QueryResultAnswer ResultShape(core::QueryResult result);
 
 IncomingQuery IncomingShape(const Backend& backend, Queries::Incoming query);
-// The `id` of IncomingQuery, such as "3-17". It names the run, so that a late answer never meets a
-// query of the next run.
+// Formats the `id` of an IncomingQuery, such as "3-17". The first number identifies the agent
+// process, so that a late response cannot match a different query after a restart.
 std::string IncomingId(const Backend& backend, uint64_t id);
-// Unset: the text is no id of this run.
+// Parses a result of IncomingId. Returns nullopt if it is malformed or from another agent process.
 std::optional<uint64_t> ReadIncomingId(const Backend& backend, std::string_view text);
 
-// What this member answers to `muster status --all`.
+// Returns this member's response to `muster status --all`.
 MemberSummary OwnSummary(const Backend& backend);
-// The input of a [[handler]] for this query: JSON, without a line end.
+// Returns the JSON input of a [[handler]] for this query, without a trailing newline.
 std::string QueryInput(const Backend& backend, const Queries::Incoming& query);
 
 }  // namespace muster::api

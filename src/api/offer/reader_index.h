@@ -12,22 +12,24 @@ namespace muster::api {
 
 class EventReader;
 
-// Finds the readers that may want an event, by its type and the beginning of its name. So an event
-// costs nothing for the other readers.
+// Indexes event readers by event type and name prefix, so that publishing an event does not have to
+// test every reader's filter. Before a reader is destroyed, it must be removed with the filter that
+// it was added with.
 class ReaderIndex {
  public:
   using Visit = std::function<void(EventReader*)>;
 
   void Add(EventReader* reader, const EventFilter& filter);
   void Remove(EventReader* reader, const EventFilter& filter);
-  // Visits at least all readers whose filter matches, some of them twice.
+  // Visits every reader whose filter matches `event`. It may also visit other readers, and may
+  // visit a reader twice.
   void Find(const StreamEvent& event, const Visit& visit) const;
 
  private:
   using ByPrefix = std::map<std::string, std::set<EventReader*>, std::less<>>;
   static void FindByName(const ByPrefix& readers, std::string_view name, const Visit& visit);
 
-  std::map<std::string, ByPrefix, std::less<>> by_type_;  // "": readers of all types
+  std::map<std::string, ByPrefix, std::less<>> by_type_;  // the key "" stands for all event types
 };
 
 }  // namespace muster::api

@@ -11,14 +11,17 @@ namespace muster::api {
 
 using MemberVisit = std::function<void(const core::MemberView&)>;
 
-// Reads the whole list of members. `visit` gets each one that is counted, which saves a walk.
+// Counts the members of each zone by scanning the member list. Calls `visit` for each counted
+// member, which saves the caller a second scan.
 ZoneCensus CountZones(const Backend& backend, const StatusView& status,
                       const MemberVisit& visit = nullptr);
 
-// False if no member has failed, or if this agent cannot tell because its own network is down.
+// Returns false if no member has failed, or if this agent cannot detect a zone outage because its
+// own network is down.
 bool MayHaveLostZones(const Backend& backend, const StatusView& status);
 
-// By name. None while this agent is cut off itself: then it knows nothing about the other zones.
+// Returns the current zone outages, sorted by zone. The result is empty while this agent is
+// isolated, because it then has no information about other zones.
 std::vector<LostZone> FindLostZones(const Backend& backend, const StatusView& status);
 
 LostZoneAnswer LostZoneShape(const LostZone& lost);
