@@ -4,8 +4,8 @@
 
 namespace muster::api {
 
-// The text of src/manual/openapi.json. It lies in the program's read-only data, so it takes no
-// private memory.
+// Returns the text of src/manual/openapi.json. It is stored in the binary's read-only data, so it
+// uses no private memory.
 std::string_view OpenApiDescription();
 
 }  // namespace muster::api
