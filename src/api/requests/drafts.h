@@ -8,21 +8,22 @@
 #include "src/api/schema/schema.h"
 #include "src/base/user_event.h"
 
-// What the routes that send user events and queries share.
+// These helpers are shared by the routes that send user events and queries.
 
 namespace muster::api {
 
-// Checks an event of a request.
+// Validates a user event from a request, and converts it into the form that the core sends.
 absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event);
 
-// The bytes of a query, or of its answer, from the two fields of a request.
+// Decodes the payload of a query or query response from the fields `payload` and `payload_base64`.
+// Fails if both are set, or if the payload is malformed or too large.
 absl::StatusOr<std::string> QueryPayloadOf(IfSet<std::string> text,
                                            const IfSet<std::string>& base64);
 
-// The answer if the agent has not taken an event.
+// Returns the error response for an event that the agent has rejected.
 Reply RefusalOf(const core::events::SendResult& result);
 
-// `sender`: in hex.
+// Formats the id of a user event. `sender` is the sender's host id in hexadecimal.
 inline std::string EventId(const std::string& sender, const Sequence& sequence) {
   return sender + ":" + sequence.ToString();
 }

@@ -8,19 +8,21 @@
 
 namespace muster::api {
 
-// How much of a limit is taken. Each stands in the metrics, and `muster doctor` checks it.
+// The current usage of one resource limit. The metrics export it, and `muster doctor` checks it.
 struct LimitUse {
   const char* name;   // the label in the metrics
-  const char* words;  // "1000 of 1024 WORDS"
+  const char* words;  // the unit in messages, such as "cursors" in "9 of 10 cursors"
   size_t used;
   size_t max;
-  const char* remedy;  // empty: it does no harm to reach the limit
+  const char* remedy;  // the suggested fix; empty if reaching the limit is harmless
 };
 
-// The limits that fill up slowly, or by what other hosts do.
+// Returns the usage of the limits that can be reached gradually, or through the actions of other
+// hosts.
 std::vector<LimitUse> LimitUses(const Context& context);
 
-// Wrong if one is reached. Those that are near come as a note.
+// Returns the `muster doctor` check of these limits. It fails if a limit with a `remedy` has been
+// reached, and mentions every limit that is at least 90% used.
 Dns::Check CheckLimitUses(const std::vector<LimitUse>& uses);
 
 }  // namespace muster::api

@@ -9,12 +9,13 @@
 
 namespace muster::api {
 
-// GET /v1/members with this query, from which `filter` was parsed.
+// Returns the response cache entry for GET /v1/members with `query`. `filter` must have been parsed
+// from that query.
 std::shared_ptr<Topic> MemberTopic(Context& context, const Query& query,
                                    const MemberFilter& filter);
 
-// All members as they are now, shared with the readers of GET /v1/members. Call its Step until it
-// is complete, then use its `items`.
+// Returns the current list of all members from the cache of GET /v1/members. The caller must call
+// its Step until that returns true, and can then use its `items`.
 std::shared_ptr<Edition> AllMembers(Context& context);
 
 }  // namespace muster::api

@@ -11,38 +11,42 @@
 #include "src/api/context/edition.h"
 #include "src/base/lookup_map.h"
 
-// A list is written in pieces. The next edition takes over the pieces that have not changed, so a
-// change costs the time and the memory of one piece.
+// List responses are serialized in pieces. Each response reuses the unchanged pieces of the
+// previous one, so a change costs only the time and memory of one piece.
 
 namespace muster::api {
 
-// Some items of a list that follow each other.
+// The serialized JSON of consecutive list items.
 struct Piece {
-  absl::Cord text;  // with a comma before each item
+  absl::Cord text;  // each item is preceded by a comma
   size_t count = 0;
-  // Sums of the digests of the items, so it does not matter where a piece ends.
+  // The digests for waking blocking reads (`news`) and for the ETag (`tag`). They are sums over the
+  // items, so that the total does not depend on the piece boundaries.
   uint64_t news = 0;
   uint64_t tag = 0;
-  std::shared_ptr<const void> source;  // keeps an address unique, if the key is made of it
+  std::shared_ptr<const void> source;  // prevents reuse of a pointer that is part of the cache key
 };
 
-// By a digest of all that a piece is made of.
+// A cache of pieces. The key is a digest of all data from which the piece was built.
 using Pieces = LookupMap<uint64_t, Piece>;
 
-// Writes one edition of a list.
+// Assembles one list response from cached and new pieces. For each piece, the caller tries Reuse;
+// if that fails, it calls Add for each item and then Close. Finish must be the last call.
 class PieceWriter {
  public:
-  // `kept` has the pieces of the last edition. Finish replaces them.
+  // `kept` contains the pieces of the previous response. Finish replaces them with the new ones.
   explicit PieceWriter(std::shared_ptr<Pieces> kept) : kept_(std::move(kept)) {}
 
-  // Adds the piece with this key, if there is one and it has at most `items_max` items.
+  // Appends the cached piece for `key`. Returns false if there is none, or if it has more than
+  // `items_max` items.
   bool Reuse(uint64_t key, size_t items_max = SIZE_MAX);
-  // Adds an item to the open piece.
+  // Adds an item to the piece that is being built.
   void Add(std::string_view json, uint64_t news, uint64_t tag);
-  // Ends the open piece, and keeps it for the next edition.
+  // Completes the piece that is being built, and caches it under `key`.
   void Close(uint64_t key, std::shared_ptr<const void> source = nullptr);
   size_t count() const { return all_.count + open_.count; }
-  // All items as one piece, without the first comma. A piece that is still open is not kept.
+  // Returns all items as one piece, without the leading comma. Items added since the last Close are
+  // included, but not cached.
   Piece Finish();
 
  private:
@@ -56,7 +60,7 @@ class PieceWriter {
   std::string open_text_;
 };
 
-// For Editor::bytes. `last` can be null.
+// Estimates the memory of cached pieces and their response, for Editor::bytes. `last` may be null.
 size_t KeptBytes(const Pieces& pieces, const Edition* last);
 
 }  // namespace muster::api

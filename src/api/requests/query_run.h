@@ -20,15 +20,16 @@
 
 namespace muster::api {
 
-// Reads the `timeout` of a query. `text` can be null.
+// Parses the `timeout` of a query. If `text` is null, returns the default for the cluster's size.
 absl::StatusOr<Duration> ParseQueryTimeout(const Context& context, const std::string* text,
                                            const ErrorCode& code);
 
-// 429, with Retry-After.
+// Returns the 429 response for `error`, with a Retry-After header.
 Reply TooManyQueries(const Error& error);
 
-// One query of this agent, from the choice of its members to the last byte of its answer. It keeps
-// the results as they came, and makes their JSON only when the client reads.
+// Executes one outgoing query: it selects the members, collects their results and writes the HTTP
+// response. Results are converted to JSON only as the client reads them, so a large response does
+// not block the event loop. Subclasses define the JSON, and callers must pass the object to Start.
 class QueryRun : public LazyAnswer {
  public:
   struct Order {
@@ -36,10 +37,11 @@ class QueryRun : public LazyAnswer {
     std::string name;
     std::string payload;
     Duration timeout;
-    bool is_stream = false;  // a line for each result as it comes; else one object at the end
+    bool is_stream = false;  // send each result as a line on arrival, not one object at the end
   };
 
-  // Answers the call, later. The run ends with its exchange.
+  // Starts the query, and responds to `call` asynchronously. The query is cancelled when the HTTP
+  // exchange ends.
   static Outcome Start(Call& call, const std::shared_ptr<QueryRun>& run);
 
   void Beat() final;
@@ -48,20 +50,21 @@ class QueryRun : public LazyAnswer {
  protected:
   QueryRun(Context& context, List* open, const Call& call, Order order);
 
-  // The JSON of one member. `at`: when its result came.
+  // Returns the JSON for one member's result, which arrived at time `at`.
   virtual Json RowJson(const Listed& member, core::QueryResult result, TimePoint at) = 0;
-  // The JSON around the rows, in which they are the empty list `rows_key()`. The fields after that
-  // list are taken when all rows are made.
+  // Returns the enclosing JSON object, with an empty list under `rows_key()` where the results go.
+  // It is called again after the last RowJson, for the fields that follow that list.
   virtual Json FrameJson() const = 0;
   virtual std::string rows_key() const = 0;
-  // The query has begun for these members, of which `up` are asked.
+  // Called when the query starts, with the numbers of selected members and of those that are up.
+  // Only the latter are queried.
   virtual void OnBegin(size_t members, size_t up) = 0;
   virtual void OnResult(const core::QueryResult& result) = 0;
 
   const Backend& backend() const { return backend_; }
   const Order& order() const { return order_; }
   TimePoint began() const { return began_; }
-  // Why the list of members may be wrong, at the end of the query or at its beginning.
+  // Returns a warning if the member list was possibly stale at the end or the start of the query.
   IfSet<std::string> warning() const;
 
  private:
@@ -71,7 +74,8 @@ class QueryRun : public LazyAnswer {
     TimePoint at;
   };
 
-  // True: the query has begun, or the client has its error.
+  // Does one step of member selection. Returns true once the query has started or an error response
+  // has been sent.
   bool Choose();
   absl::Status Begin();
   void Take(size_t index, core::QueryResult result);
@@ -86,11 +90,11 @@ class QueryRun : public LazyAnswer {
   Context& context_;
   const Backend& backend_;
   Order order_;
-  std::vector<Listed> members_;                     // by name
-  std::vector<Result> results_;                     // of `members_`
-  std::vector<std::pair<HostId, uint32_t>> asked_;  // by id, with the index in `members_`
-  std::deque<uint32_t> unsent_;                     // in a stream
-  size_t parts_ = 0;                                // of the one object, that are made
+  std::vector<Listed> members_;                     // sorted by name
+  std::vector<Result> results_;                     // parallel to `members_`
+  std::vector<std::pair<HostId, uint32_t>> asked_;  // indexes in `members_`, sorted by host id
+  std::deque<uint32_t> unsent_;                     // indexes of results not yet streamed
+  size_t parts_ = 0;                                // counts the calls to NextPartOfObject
   Stage stage_ = Stage::kAsking;
   TimePoint began_;
   std::string warning_;
