@@ -6,13 +6,13 @@
 
 namespace muster::api {
 
-// Why this agent has no place in its cluster.
+// Explains why this agent cannot take part in its cluster, and how to fix that.
 struct FaultAnswer {
   std::string finding, remedy;
   MUSTER_JSON_FIELDS(finding, remedy)
 };
 
-// A claim of "ok" that is false, or has no recent evidence.
+// A self-check of the agent that has failed or has no recent evidence. `claim` names the check.
 struct FindingAnswer {
   std::string claim, finding, remedy;
   IfSet<std::string> code = {};  // unset: the agent is older than 0.12.0

@@ -2,7 +2,7 @@
 
 #include "src/model/json.h"  // IWYU pragma: export
 
-// The API writes JSON as the files of a member do.
+// Imports the model's JSON helpers, so that the API and the state files use the same encoding.
 
 namespace muster::api {
 

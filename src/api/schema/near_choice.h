@@ -9,20 +9,21 @@
 
 namespace muster::api {
 
-// "Near first", for lists, feeds, owners and DNS: the instances of the own zone, or those of all
-// zones if too few are near. Use one for each service, after all other filters. It allocates
-// nothing.
+// Implements zone affinity (`near`) for lists, feeds, owners and DNS. It selects the instances in
+// the local zone, or those of all zones if fewer than `minimum` are local. Use one object per
+// service, after all other filters. It does not allocate.
 class NearChoice {
  public:
   static constexpr size_t kMinimumMax = 1000;
 
-  // `own_zone` must outlive it.
+  // `own_zone` must outlive this object.
   NearChoice(std::string_view own_zone, size_t minimum) : own_zone_(own_zone), minimum_(minimum) {}
 
-  // Call it for each instance that takes new clients: it is up, or kept.
+  // Call this for each instance that accepts new clients: one that is up, or that still accepts
+  // connections although its member is unreachable.
   void Count(std::string_view zone) { near_ += zone == own_zone_ ? 1 : 0; }
 
-  // After all have been counted:
+  // These two methods are valid only after all instances have been counted.
   bool stays_near() const { return near_ >= minimum_; }
   bool Admits(std::string_view zone) const { return zone == own_zone_ || !stays_near(); }
 
@@ -32,7 +33,7 @@ class NearChoice {
   size_t near_ = 0;
 };
 
-// "Near first" for a list that can have several services. Each of them is chosen by itself.
+// Applies zone affinity (NearChoice) separately to each service in a list of instances.
 class NearServices {
  public:
   NearServices(std::string own_zone, size_t minimum)
@@ -40,19 +41,20 @@ class NearServices {
   NearServices(const NearServices&) = delete;
   NearServices& operator=(const NearServices&) = delete;
 
-  // Call it for each instance of the list. `is_usable`: it takes new clients.
+  // Call this for each instance in the list. `is_usable` means that it accepts new clients.
   void Add(const std::string& service, std::string_view zone, bool is_usable) {
     NearChoice& choice = choices_.try_emplace(service, own_zone_, minimum_).first->second;
     if (is_usable) choice.Count(zone);
   }
 
-  // After all have been added:
+  // Returns whether an instance in `zone` is selected. All instances must have been added first.
   bool Admits(const std::string& service, std::string_view zone) const {
     const auto found = choices_.find(service);
     return found == choices_.end() || found->second.Admits(zone);
   }
   const std::string& own_zone() const { return own_zone_; }
-  // The services with too few near instances, sorted.
+  // Returns the sorted names of the services that use all zones because too few instances are
+  // local.
   std::vector<std::string> everywhere() const {
     std::vector<std::string> services;
     for (const auto& [service, choice] : choices_) {

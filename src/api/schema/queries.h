@@ -10,28 +10,31 @@
 #include "src/api/schema/schema.h"
 #include "src/base/time.h"
 
-// Requests and answers about queries.
+// The request and response bodies of the query routes. Comments on fields are the default text of
+// the generated API reference.
 
 namespace muster::api {
 
 inline constexpr Duration kQueryTimeout = Duration::Seconds(5);  // the default; at most kWaitMax
-// It grows above 20,000 members, because an agent asks only so many a second.
+// Returns the default timeout. It grows above 20,000 members, because an agent sends queries at a
+// limited rate.
 constexpr Duration QueryTimeoutFor(int64_t members_up) {
   return std::max(kQueryTimeout, kQueryTimeout * members_up / 20'000);
 }
-inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // of a payload, and of an answer
-// At a time, of one agent. One counts until its reader has all results.
+inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // limits payloads and responses
+// The limits on one agent's concurrent queries. A query counts until its client has read all
+// results.
 inline constexpr size_t kUserQueriesMax = 8;
 inline constexpr size_t kStatusQueriesMax = 2;
 
-// What has become of a query at a member.
+// The possible results of a query for one member.
 inline constexpr char kQueryAnswered[] = "answered";
-inline constexpr char kQueryFailed[] = "failed";  // its program
+inline constexpr char kQueryFailed[] = "failed";  // the member's handler failed
 inline constexpr char kQueryNoHandler[] = "no_handler";
 inline constexpr char kQueryTooOld[] = "too_old";
 inline constexpr char kQuerySilent[] = "silent";
-inline constexpr char kQueryGone[] = "gone";        // it failed, left or restarted meanwhile
-inline constexpr char kQueryDropped[] = "dropped";  // its answer found no room
+inline constexpr char kQueryGone[] = "gone";        // the member failed, left or restarted
+inline constexpr char kQueryDropped[] = "dropped";  // the responses exceeded their total size limit
 
 // The body of POST /v1/queries.
 struct QueryRequest {
@@ -43,7 +46,7 @@ struct QueryRequest {
   MUSTER_JSON_FIELDS(name, payload, payload_base64, tags, members, timeout)
 };
 
-// Of one member.
+// One member's result for a query.
 struct QueryResultAnswer {
   EventSender member;
   std::string result;                                    // one of the words above
@@ -55,7 +58,8 @@ struct QueryResultAnswer {
   MUSTER_JSON_FIELDS(member, result, payload, payload_base64, exit_code, detail, after_ms)
 };
 
-// With stream=1, each result is a line, and this is the last one, with empty `results`.
+// The response to POST /v1/queries. With stream=1, each result is sent as a line, and this object
+// is the last line, with empty `results`.
 struct QueryAnswer {
   std::string name;
   int64_t asked = 0, answered = 0;
@@ -98,7 +102,7 @@ struct MemberLoad {
   MUSTER_JSON_FIELDS(services, services_up, bytes_out, bytes_in)
 };
 
-// What is not set, only the member itself can say.
+// One member's status. The optional fields from `started` on are set only if the member responded.
 struct MemberStatusRow : MemberStatus {
   std::string version;  // of its program
   std::string result;   // as in QueryResultAnswer; gone also if it was not up before

@@ -2,7 +2,7 @@
 
 #include "src/model/service_key.h"  // IWYU pragma: export
 
-// The API and the commands name services as the member does.
+// Imports the model's service identifiers, so that the API and the commands follow the same rules.
 
 namespace muster::api {
 

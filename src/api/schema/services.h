@@ -18,7 +18,7 @@ using model::kMemberFailed;
 using model::kMemberLeft;
 using model::kServiceRemoved;
 
-// Why a server is kept.
+// The reasons for which an instance on an unreachable member is still listed, under `kept`.
 inline constexpr char kServerAccepts[] = "it accepts connections";
 inline constexpr char kServerIsAsked[] = "it is being asked";
 
@@ -37,7 +37,8 @@ struct ServiceAnswer {
   MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone, weight, failing)
 };
 
-// A later line in the stream that holds a service, with notices=1.
+// A notification about this host. With notices=1, it is sent on the connection that holds a service
+// registration.
 struct HostNotice {
   std::string notice;  // one of the two below
   MUSTER_JSON_FIELDS(notice)
@@ -45,7 +46,7 @@ struct HostNotice {
 inline constexpr char kHostIsIsolated[] = "isolated";
 inline constexpr char kHostIsEvicted[] = "evicted";
 
-// What "near first" has chosen.
+// The result of zone affinity (`near`) for a service list.
 struct NearAnswer {
   std::string zone;                     // of this agent; empty: it has none
   std::vector<std::string> everywhere;  // services with too few near instances: all zones count
@@ -65,7 +66,7 @@ struct ServicesAnswer {
   MUSTER_JSON_FIELDS(version, services, warning, kept, near, local_zone, keep_last)
 };
 
-// The body of PUT /v1/services/{name}:{port}. What is missing keeps its value, or its default.
+// The body of PUT /v1/services/{name}:{port}. An omitted field keeps its current or default value.
 struct ServiceRequest {
   IfSet<StringMap> tags;
   IfSet<std::string> check;                  // tcp, http:/PATH, https:/PATH, or a URL

@@ -4,14 +4,14 @@
 
 #include "src/base/time.h"
 
-// The longest times that a request may ask for. Commands cut a longer --timeout to these.
+// The maximum durations that a request may specify. Commands clamp a longer --timeout to these.
 
 namespace muster::api {
 
 inline constexpr Duration kWaitMax = Duration::Seconds(600);
 inline constexpr Duration kReachabilityMax = Duration::Seconds(60);
 
-// The body of most requests, and the events in one batch.
+// The maximum body size of most requests, and the maximum number of events in one batch.
 inline constexpr size_t kBodyBytesMax = size_t{400} * 1024;
 inline constexpr size_t kBatchEventsMax = 1000;
 
