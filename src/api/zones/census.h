@@ -12,36 +12,38 @@
 
 namespace muster::api {
 
-// A zone without a live member, whose last two or more members failed together. Its texts are not
-// escaped.
+// A zone outage: the zone has no live member, and its last two or more members failed at about the
+// same time. The strings are not escaped.
 struct LostZone {
   std::string zone;
-  size_t members = 0;                 // those that failed together
-  int64_t first_us = 0, last_us = 0;  // when they failed, as Unix time
-  bool is_silent = false;             // none of their hosts answers
-  std::string what;                   // "zone ams: all 3 members failed"
-  std::string why;                    // "its link or its power may be down"
+  size_t members = 0;                 // the number of members that failed together
+  int64_t first_us = 0, last_us = 0;  // the Unix times of the first and the last failure
+  bool is_silent = false;             // none of the failed hosts responds at all
+  std::string what;                   // such as "zone ams: all 3 members failed"
+  std::string why;                    // such as "its network link or its power may be down"
   std::string remedy;
 
-  // "zone ams: all 3 members failed at 07:35:22 UTC; its link or its power may be down"
+  // Returns one line that combines `what`, the time of the last failure, and `why`.
   std::string Finding() const;
-  // For a failed member of this zone: it did not fail earlier or later, for a reason of its own.
+  // Returns whether a failure in this zone at `failed_us` is part of the outage.
   bool Includes(int64_t failed_us) const { return failed_us >= first_us && failed_us <= last_us; }
 };
 
-// Counts the members of each zone, as one agent sees them at one moment.
+// Counts the members of each zone in order to detect zone outages. The caller must Add every member
+// of one snapshot of the member list before it reads the results.
 class ZoneCensus {
  public:
   ZoneCensus(std::string_view own_zone, Duration tolerance);
 
-  // `status` and `reason` as in MemberAnswer. Members with an empty `zone` are in no zone that can
-  // be lost: nothing says that they stand in one place.
+  // Counts one member. `status` and `reason` are the strings of MemberAnswer. Members with an empty
+  // `zone` are never part of an outage, because they may be in different locations.
   void Add(std::string_view zone, std::string_view status, std::string_view reason,
            int64_t since_us);
 
-  // By name. Never the own zone.
+  // Returns the outages, sorted by zone. The local zone is never included.
   std::vector<LostZone> Lost() const;
-  // By name: those with a live member; those with none, but with a failed member.
+  // Live returns the zones that have a live member. Down returns those that have a failed member
+  // and no live one. Both results are sorted.
   std::vector<std::string> Live() const;
   std::vector<std::string> Down() const;
   size_t up_without_zone() const { return up_without_zone_; }
@@ -54,8 +56,8 @@ class ZoneCensus {
   };
   struct Zone {
     size_t up = 0;
-    size_t absent = 0;          // away, or not back from that
-    int64_t last_spoke_us = 0;  // when a member last said that it leaves or goes away
+    size_t absent = 0;          // members that are in announced downtime, or have exceeded it
+    int64_t last_spoke_us = 0;  // when a member last announced a leave or downtime
     std::vector<Failure> failures;
   };
 
@@ -63,8 +65,8 @@ class ZoneCensus {
   void BlameOwnLink(std::vector<LostZone>* lost) const;
 
   std::string own_zone_;
-  int64_t together_us_;  // failures that are closer than this can have one cause
-  size_t far_up_ = 0;    // live members outside the own zone
+  int64_t together_us_;  // failures within this interval count as one outage
+  size_t far_up_ = 0;    // live members outside the local zone
   size_t up_without_zone_ = 0;
   std::map<std::string, Zone, std::less<>> zones_;
 };
