@@ -9,15 +9,17 @@
 
 namespace muster::cli {
 
-// Command lines in remedies. They must work as typed, and hold no secret: errors end up in logs.
+// These functions build the command lines that error messages suggest. Such a line must work as
+// typed, and must not contain secrets, because errors end up in logs.
 
-// The words as a line for a shell.
+// Joins the words into a command line, with shell quoting where necessary.
 std::string AsTyped(const std::vector<std::string>& words);
 
-// Whether the word is a URL that can have a password.
+// Returns whether `word` is a URL that may contain a password.
 bool IsSecretUrl(const std::string& word);
 
-// How to repeat `command` as root. `sources` are those that it was read from.
+// Returns a suggestion for repeating `command` as root. `sources` provides the original arguments
+// and environment.
 Sudo SudoFor(const CommandDef& command, const std::vector<OptionDef>& globals,
              const Sources& sources);
 

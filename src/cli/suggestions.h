@@ -7,10 +7,10 @@
 
 namespace muster::cli {
 
-// What a word of the command line can become. It has no quotes, and no control characters.
+// One candidate for shell completion. It is not quoted, and contains no control characters.
 struct Suggestion {
   std::string word;
-  std::string description;  // can be empty
+  std::string description;  // may be empty
 };
 
 struct Suggestions {
@@ -18,7 +18,8 @@ struct Suggestions {
   bool takes_file = true;  // if nothing is found, the shell may offer the names of files
 };
 
-// What the last of `words` can become. The words are a command line without the program's name.
+// Returns the completions for the last of `words`, which is a command line without the program
+// name. `words` must not be empty.
 Suggestions Suggest(const std::vector<std::string>& words, const Peek& peek);
 
 }  // namespace muster::cli

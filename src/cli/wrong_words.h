@@ -10,9 +10,9 @@
 
 namespace muster::cli {
 
-// For arguments that the parser has refused. If they have words of Serf, Consul, systemctl, kubectl
-// or docker, the result is a failure whose remedy is the command line that was meant. `accepts`
-// must agree to that line; else the remedy is the help of its command. Nothing is run.
+// Produces command hints for arguments that the parser has rejected. If they use the syntax of
+// Serf, Consul, systemctl, kubectl or docker, returns a failure that suggests the equivalent Muster
+// command line, or the command's help if `accepts` rejects that line. It never runs a command.
 std::optional<Failure> CorrectWrongWords(
     const std::vector<std::string>& args, const std::vector<CommandDef>& commands,
     const std::vector<OptionDef>& globals,
