@@ -13,8 +13,8 @@ class AgentProcess {
   AgentProcess& operator=(const AgentProcess&) = delete;
   ~AgentProcess();
 
-  // False if the agent still runs after `limit`. Returns true immediately if this command cannot
-  // observe the process, or would be killed by its exit.
+  // Returns false if the agent is still running after `limit`. Returns true immediately if this
+  // command cannot observe the process, or would be killed by its exit.
   bool AwaitExit(Duration limit) const;
 
  private:

@@ -8,20 +8,21 @@
 #include "src/base/time.h"
 #include "src/cli/common/command.h"
 
-// What holds for both `query` and `status --all`.
+// `muster query` and `muster status --all` share these rules for timeouts and exit codes.
 
 namespace muster::cli {
 
-// --timeout is the time of the members. The agent then has this long to send the results.
+// --timeout limits how long members may take to respond. The agent gets this much additional time
+// to deliver the results.
 inline constexpr Duration kQueryOvertime = Duration::Seconds(5);
 
-// How long the members have for their answers.
+// Returns how long members may take to respond, based on --timeout or else on the cluster's size.
 Result<Duration> QueryTime(Context& context);
 
-// The names of the members that have not answered, by their result.
+// Maps each unsuccessful result, such as "no_handler", to the names of the members that had it.
 using Unanswered = std::map<std::string, std::vector<std::string>>;
 
-// kOk if all members have answered. Otherwise the failure names them, and says what to do.
+// Returns kOk if all members responded, or else a failure that names the others and suggests a fix.
 Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
                       const Unanswered& unanswered);
 

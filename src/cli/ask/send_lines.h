@@ -7,14 +7,15 @@
 
 namespace muster::cli {
 
-// `muster send NAME - --lines`.
+// The options of `muster send NAME - --lines`.
 struct LinesOrder {
   std::string name;
-  std::string key;       // of each event; can be empty
-  bool is_text = false;  // without a byte order mark, and CRLF ends a line, too
+  std::string key;       // the event key for all events; may be empty
+  bool is_text = false;  // strip a byte order mark, and accept CRLF line endings
 };
 
-// Sends each line of standard input as an event, in order, as soon as it is there. Prints the ids.
+// Sends each line of standard input as an event, in order and as soon as it has been read. Prints
+// the event ids.
 Outcome SendLines(Context& context, const LinesOrder& order);
 
 }  // namespace muster::cli
