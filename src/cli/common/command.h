@@ -25,28 +25,30 @@ struct Config;
 
 namespace muster::cli {
 
+// The text of a command's help and man page.
 struct CommandText {
   const char* name;       // "presence list": the command `list` in the group `presence`
-  const char* arguments;  // "[NAME-GLOB]"
+  const char* arguments;  // the usage synopsis, such as "[NAME-GLOB]"
   const char* summary;    // one line
-  const char* examples;   // whole lines, indented by two
-  const char* details;    // whole lines; may be empty
+  const char* examples;   // complete lines, indented by two spaces
+  const char* details;    // complete lines; may be empty
 };
 
-// Takes a value as text. Returns an error text, empty if the value is good.
+// Parses and stores an option's value. Returns an error message, or an empty string on success.
 using Setter = std::function<std::string(const std::string&)>;
 
-// These take a duration and a whole number.
+// These return setters that parse a duration and a non-negative integer. `out` must outlive them.
 Setter SpanSetter(std::optional<Duration>* out);
 Setter CountSetter(std::optional<int64_t>* out);
 
-// A usage error.
+// Returns the usage error for an invalid value of `flag`. `fact` explains why it is invalid.
 Failure BadValue(const char* flag, const std::string& value, const std::string& fact,
                  const std::string& remedy);
-// Reads tags that the user typed as KEY=VALUE, each key once.
+// Parses KEY=VALUE arguments into tags. Fails if a key is repeated.
 Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words);
 
-// For a list that is empty: `muster members list` is valid, but means the members named 'list'.
+// Prints a hint if `glob` looks like a subcommand: `muster members list` is valid, but selects the
+// members named 'list'. Call this when a list turns out to be empty.
 void NoteIfVerb(Output& output, const std::string& command, const std::string& glob);
 
 // Where a value can come from, besides the command line.
@@ -55,14 +57,15 @@ enum class Layers { kNone, kEnvironment, kEnvironmentAndFile };
 // Defines an option once. Its flag, environment variable (MUSTER_NAME), key in the config file
 // (name), help line and suggestions come from here.
 struct OptionDef {
-  std::string flags;  // "-o,--output"; without dashes: a positional argument
-  std::string value;  // the value's name in the help text; empty: a switch
+  std::string flags;  // such as "-o,--output"; a name without dashes is a positional argument
+  std::string value;  // the value's name in the help text; empty for a boolean flag
   std::string help;
-  // Where the value goes. If the flag is repeated, a list takes all values, anything else the last.
+  // Receives the value. If the flag is repeated, a list gets all values, and other targets the
+  // last.
   std::variant<bool*, std::string*, std::vector<std::string>*, Setter> target;
   Layers layers = Layers::kNone;
   bool required = false;
-  bool adds_up = false;  // repeated values reach the target as one text, with commas
+  bool adds_up = false;  // repeated values are joined with commas into one value
 
   bool is_positional() const { return !flags.starts_with('-'); }
   bool is_list() const { return std::holds_alternative<std::vector<std::string>*>(target); }
@@ -71,10 +74,10 @@ struct OptionDef {
   std::string key() const;   // "output"
 };
 
-// The option with this long or short flag, or null.
+// Returns the option with this long or short flag, or null.
 const OptionDef* FlagIn(const std::vector<OptionDef>& defs, std::string_view flag);
 
-// A positional argument that must be given.
+// Defines a required positional argument.
 template <typename Target>
 OptionDef Required(const char* name, Target* target) {
   return {name, "", "", target, Layers::kNone, true};
@@ -85,17 +88,18 @@ inline OptionDef AddingUp(OptionDef def) {
   return def;
 }
 
-// Finds the agent.
+// Locates the agent, and returns a client for it.
 using Connect = std::function<Result<api::Client>()>;
-// The answer to a GET, for completion. It is empty unless the agent answers at once. `agent` and
-// `token_file` override the global flags, unless they are empty.
+// Sends a GET request for shell completion. Returns the response body, or an empty string unless
+// the agent responds promptly. A non-empty `agent` or `token_file` overrides the global flag.
 using Peek = std::function<std::string(const std::string& agent, const std::string& token_file,
                                        const std::string& path)>;
-// Shows the progress on a terminal. Each line replaces the previous one; the last one is empty. Can
-// be null.
+// Shows progress on a terminal. Each line replaces the previous one, and an empty line clears it.
+// The function may be null.
 using ProgressLine = std::function<void(std::string_view line)>;
 
-// What a command gets that does not begin with a connection to the agent.
+// The command environment for commands that start without a connection to the agent. They reach the
+// outside world through these fields, so that tests can substitute fakes.
 struct Outside {
   Output& output;
   Connect connect;
@@ -104,14 +108,15 @@ struct Outside {
   std::function<ExitCode(const agent::Config& config)> run_agent;
 };
 
-// The end of a command's work: its exit code, or a failure that is still to be printed.
+// The result of a command: its exit code, or a failure that has not been printed yet.
 using Outcome = Result<ExitCode>;
 ExitCode Conclude(Output& output, const Outcome& outcome);
 
-// All of one command. Parser, help, manual page and completion read the same object.
+// The complete definition of a command. The parser, the help, the man page and shell completion all
+// read this object, so they stay consistent. Each command must be listed in CommandDefs().
 struct CommandDef {
-  // `work` takes a Context, if the command asks the agent, or else an Outside. It returns an
-  // Outcome.
+  // `work` implements the command, and returns an Outcome. Its parameter is a `Context&` if it
+  // needs a connection to the agent, and an `Outside&` otherwise.
   template <typename Work>
   CommandDef(const CommandText& text_in, Work work) : text(text_in) {
     if constexpr (std::is_invocable_v<Work, Context&>) {
@@ -120,7 +125,8 @@ struct CommandDef {
       run = [work](Outside& outside) { return Conclude(outside.output, work(outside)); };
     }
   }
-  // `options_in` write into `values_in`. `work` gets these as its second argument.
+  // Defines a command with options. The targets of `options_in` must point into `values_in`, which
+  // `work` receives as its second argument.
   template <typename Values, typename Work>
   CommandDef(const CommandText& text_in, const std::shared_ptr<Values>& values_in,
              std::vector<OptionDef> options_in, Work work,
@@ -138,32 +144,34 @@ struct CommandDef {
     if (check_in != nullptr) check = [check_in, values_in] { return check_in(*values_in); };
   }
 
-  // Null if the command has values of another type.
+  // Returns the parsed option values, or null if their type is not `Values`.
   template <typename Values>
   Values* ValuesAs() const {
     const auto* const pointer = std::any_cast<std::shared_ptr<Values>>(&values);
     return pointer != nullptr ? pointer->get() : nullptr;
   }
-  // "presence" in "presence list"; empty if the command has no group.
+  // Returns "presence" for "presence list", or an empty string if the command has no group.
   std::string group() const;
-  std::string word() const;  // "list"
+  std::string word() const;  // returns "list" for "presence list"
 
   CommandText text;
   const char* topic = "";  // its heading in `muster --help`
-  const char* page = "";   // of the manual
+  const char* page = "";   // the page of the manual that describes the command
   std::vector<OptionDef> options;
   std::any values;
-  // Finds wrong options without an agent. Can be null.
+  // Validates the options before the agent is contacted. It may be null.
   std::function<std::optional<Failure>()> check;
-  // How much longer than --timeout the command may take, if that is the time of other members.
+  // Returns how long the command may run beyond --timeout. Queries need this, because their
+  // --timeout applies to the responding members.
   std::function<Duration()> overtime = [] { return Duration::Zero(); };
-  // One of these two is set.
+  // Exactly one of these is set: `ask` if the command needs a connection to the agent, or else
+  // `run`.
   std::function<ExitCode(Context&)> ask;
   std::function<ExitCode(Outside&)> run;
-  bool has_addresses = false;                   // it knows -o address
-  bool keeps_signals = false;                   // it handles SIGINT itself
+  bool has_addresses = false;                   // the command supports -o address
+  bool keeps_signals = false;                   // the command handles SIGINT itself
   bool waits_for_agent = false;                 // `ask` calls Transport::Connect() itself
-  std::vector<std::string>* program = nullptr;  // takes the words after "--", exactly as typed
+  std::vector<std::string>* program = nullptr;  // receives the arguments after "--", unchanged
 };
 
 }  // namespace muster::cli

@@ -14,7 +14,7 @@ namespace muster::cli {
 // Warns about each filter that can never match. An empty `glob` is no filter.
 void WarnOfFilters(Output& output, filters::Names names, std::string_view glob,
                    const std::vector<std::string>& tags = {});
-// The same for the exact name, id or address of a member.
+// Warns if `member`, which is an exact name, id or address, can never match a member.
 void WarnOfMemberName(Output& output, std::string_view member);
 
 }  // namespace muster::cli

@@ -9,7 +9,7 @@
 
 namespace muster::cli {
 
-// --near and --near-min, which `services`, `feed` and `owner` share.
+// The zone affinity flags --near and --near-min, which `services`, `feed` and `owner` share.
 struct NearOptions {
   bool is_asked = false;
   std::optional<int64_t> minimum = {};
@@ -17,9 +17,10 @@ struct NearOptions {
   // Adds both flags to a command. This object must live as long as the command.
   void AddTo(CommandDef* command);
   std::optional<Failure> Check() const;
-  // 0: all zones count alike.
+  // Returns how many instances must be up for only the local zone to be used, or 0 if zone affinity
+  // is off.
   int64_t effective_minimum() const { return minimum.value_or(is_asked ? 1 : 0); }
-  // The parameter near_min of the API; empty without these flags.
+  // Returns the value of the API parameter `near_min`, or an empty string if neither flag is given.
   std::string parameter() const;
 };
 

@@ -9,15 +9,17 @@
 namespace muster::cli {
 
 struct SentRequest {
-  std::string_view path;  // with its query
+  std::string_view path;  // includes the query string
   std::string_view body;
 };
 
-// The value of the parameter `negation`: "1" if a tag filter is negated, otherwise empty. An agent
-// before 0.14.0 would match nothing with such a filter, but it rejects this parameter.
+// Returns the value of the API parameter `negation`: "1" if a tag filter is negated, otherwise
+// empty. The parameter makes an agent before 0.14.0 reject the request, instead of silently
+// matching nothing.
 std::string NegationParameter(const std::vector<std::string>& tags);
 
-// `failure`; or, if the agent at `url` does not know a part of the request, the version it needs.
+// If the request failed because the agent at `url` is too old for it, returns a failure that names
+// the required version. Otherwise returns `failure` unchanged.
 Failure ExplainOlderAgent(Failure failure, const std::string& url, const SentRequest& sent);
 
 }  // namespace muster::cli

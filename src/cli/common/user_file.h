@@ -10,16 +10,17 @@
 
 namespace muster::cli {
 
-// A text file that a user has written.
+// Describes a user-supplied text file for ReadUserFile, and how to report errors in reading it.
 struct UserFile {
   std::string kind;  // such as "config file"
-  std::string path;  // also a pipe
+  std::string path;  // may also name a pipe
   size_t bytes_max = 0;
   ExitCode exit = ExitCode::kUsage;
-  std::string remedy;  // if there is no such file
+  std::string remedy;  // the fix to suggest if the file does not exist
 };
 
-// Its text, as UserText() gives it. `info`, unless it is null, describes the file that was opened.
+// Reads the file, and passes its content through UserText(). Unless `info` is null, it receives the
+// status of the opened file.
 Result<std::string> ReadUserFile(const UserFile& file, struct stat* info = nullptr);
 
 }  // namespace muster::cli
