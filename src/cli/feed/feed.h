@@ -12,21 +12,22 @@ namespace muster::cli {
 
 CommandDef FeedCommand();
 
+// The options of `muster feed`, which generates configuration from service instances.
 struct FeedOptions {
   std::string kind;  // nginx, haproxy, prometheus, hosts, exec:COMMAND, or the path of a template
   std::string service;
   std::vector<std::string> tags;  // --tag k=regex; all must match
-  std::string to;                 // "-": standard output
-  std::string exec;               // a command for the shell
+  std::string to;                 // the output file, or "-" for standard output
+  std::string exec;               // a shell command to run after each change
   std::string haproxy_socket;
   bool allow_empty = false;
   bool once = false;
   bool allow_dots = false;
-  std::string check;  // a command for the shell
+  std::string check;  // a shell command that validates the new file
   NearOptions near = {};
-  std::string status = {};  // for Prometheus
+  std::string status = {};  // the instance statuses to list; only for Prometheus
   std::optional<Duration> exec_timeout = {};
-  bool raw_text = false;  // for exec:COMMAND
+  bool raw_text = false;  // pass names and tags to exec:COMMAND without sanitizing them
 };
 
 }  // namespace muster::cli

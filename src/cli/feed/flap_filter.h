@@ -13,13 +13,15 @@
 
 namespace muster::cli {
 
-// Keeps instances that come and go from changing the list each time.
+// Implements flap damping for a feed, so that an unstable instance does not reconfigure the load
+// balancer at every transition. The caller must call Choose after each change, and again at next().
 class FlapFilter {
  public:
-  // An instance flaps if it goes down so often within this time, without draining first.
+  // An instance is flapping if it goes down kFalls times within kFallsWithin without draining
+  // first.
   static constexpr size_t kFalls = 3;
   static constexpr Duration kFallsWithin = Duration::Seconds(60);
-  // It flaps no longer when it has been up for this time.
+  // An instance stops counting as flapping when it has been up for this long.
   static constexpr Duration kSteadyAfter = Duration::Seconds(30);
   // While no instance is up, a flapping one stays listed for this time after it went down.
   static constexpr Duration kGoneAfter = Duration::Seconds(10);
@@ -28,9 +30,9 @@ class FlapFilter {
     std::vector<Instance> listed;
     std::vector<Instance> began_to_flap;
   };
-  // `instances` are up or draining. Lists the stable ones that are up, or else the flapping ones
-  // that are up, or else the flapping ones of the previous list.
-  // `by_service`: no instance stands in for those of another service.
+  // Selects the stable instances that are up, or else the flapping ones that are up, or else the
+  // flapping ones of the previous list. `instances` must contain those that are up or draining. If
+  // `by_service` is true, these fallbacks apply to each service separately.
   Choice Choose(TimePoint now, std::vector<Instance> instances, bool by_service = false);
 
   // Whether the last Choose() found this instance down. It may be listed nevertheless.
@@ -44,7 +46,7 @@ class FlapFilter {
     return found != records_.end() && found->second.flaps;
   }
 
-  // When the choice can change although the instances do not.
+  // Returns the next time at which the result of Choose can change although its input does not.
   TimePoint next() const { return next_; }
 
  private:
@@ -53,12 +55,12 @@ class FlapFilter {
     bool is_up = false;
     bool flaps = false;
     bool may_stay = false;  // it was in the previous list, and has not been drained
-    TimePoint since;        // it is up, or down
+    TimePoint since;        // when `is_up` last changed
     std::deque<TimePoint> falls;
   };
   using Key = std::pair<std::string, Address>;
   static Key KeyOf(const Instance& instance) { return {instance.service, instance.address}; }
-  // True if it begins to flap.
+  // Updates `record` with the instance's current state. Returns true if it has just begun to flap.
   static bool Note(TimePoint now, bool is_up, bool is_draining, Record* record);
 
   std::map<Key, Record> records_;

@@ -9,19 +9,21 @@
 
 namespace muster::cli {
 
-// For a warning: "'a', 'b' and 7 more".
+// Formats the first few names for a warning, in the style "'a', 'b' and 7 more".
 std::string QuotedNames(const std::set<std::string>& names);
 
-// Decides which names may stand in a hosts file, and remembers the others.
+// Filters the names for a generated hosts file, so that a member cannot override a name such as
+// localhost. It collects the rejected names for a warning, so use a new object for each file.
 class HostNames {
  public:
   // `own_name` is the host name of this machine. Only the member `own_id` may have it.
   HostNames(std::string_view own_name, std::string own_id, bool allows_dots);
 
   bool IsOwnName(std::string_view name) const;
-  // `name` is that of the instance's member, or of its service.
+  // Returns whether the file may map `name`, a member or service name, to this instance.
   bool Admit(const std::string& name, const Instance& instance);
-  // Of the names that were left out, or that resolvers cannot tell apart. Empty: there are none.
+  // Returns a warning about the names that were rejected or that resolvers cannot tell apart, or an
+  // empty string if there are none.
   std::string Warning() const;
 
  private:
@@ -29,7 +31,7 @@ class HostNames {
   const std::string own_id_;
   const bool allows_dots_;
   std::set<std::string> reserved_, dotted_;
-  // The addresses of each spelling, by the name that resolvers see.
+  // Maps each normalized name to its original spellings and their addresses.
   std::map<std::string, std::map<std::string, std::set<Address>>> admitted_;
 };
 

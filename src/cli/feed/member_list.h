@@ -14,12 +14,14 @@ class MemberList {
  public:
   // Downloads the complete list only if it has changed.
   std::optional<Failure> Update(Context& context);
-  // Call this when the connection is lost, because another agent process has other versions.
+  // Call this when the connection is lost, because list versions are not comparable across agent
+  // restarts.
   void Invalidate() { is_current_ = false; }
 
   const Members& list() const { return list_; }
   bool IsUp(const Member& member) const { return !down_.contains(member.id); }
-  // False while a restarted agent lacks members, unless an earlier list supplies them.
+  // Returns false until one Update has succeeded while the agent was not missing members after a
+  // restart. From then on, missing members are filled in from the previous list.
   bool is_complete() const { return is_complete_; }
 
  private:

@@ -10,7 +10,8 @@
 
 namespace muster::cli {
 
-// Runs the program of `muster feed exec:COMMAND`.
+// Runs the program of `muster feed exec:COMMAND`, caches its output, and retries failures with
+// backoff. `context` and `options` must outlive this object.
 class Renderer {
  public:
   Renderer(Context& context, const FeedOptions& options, std::string command)
@@ -26,7 +27,7 @@ class Renderer {
   const FeedOptions& options_;
   const std::string command_;
   std::string input_;
-  std::optional<Result<std::string>> result_;  // for `input_`
+  std::optional<Result<std::string>> result_;  // the cached result for `input_`
   Duration backoff_;
   TimePoint retry_at_ = TimePoint::Never();
 };

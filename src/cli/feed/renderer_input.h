@@ -13,11 +13,11 @@ namespace muster::cli {
 
 struct RendererInput {
   std::string json;     // sorted and without times, so the same state gives the same text
-  std::string warning;  // about omitted tags
+  std::string warning;  // names the tags that were omitted; empty if there are none
 };
 
-// The input of `exec:COMMAND`, as documented in src/manual/feed-programs.md. `listed` are the
-// instances that should get traffic.
+// Builds the input of `exec:COMMAND`, as documented in src/manual/feed-programs.md. `listed`
+// contains the instances that should get traffic.
 RendererInput MakeRendererInput(const FeedOptions& options, const std::vector<Instance>& listed,
                                 const api::ServicesAnswer& all, const FlapFilter& flaps,
                                 const MemberList& members);

@@ -9,19 +9,21 @@
 
 namespace muster::cli {
 
-// The number of each address in an HAProxy backend, from 1. HAProxy hashes clients to server
-// numbers, so an address keeps its number, also while it is absent, until another one needs it.
+// Assigns stable server numbers, starting at 1, to the addresses in an HAProxy backend. HAProxy
+// hashes clients to these numbers, so even an absent address keeps its number until another address
+// needs it.
 class ServerNumbers {
  public:
-  // The size of a backend for so many instances, including spare slots.
+  // Returns the size of a backend for this many instances, including spare slots.
   static size_t SlotsFor(size_t instances);
 
-  // Takes the number from the address that had it. Ignores a number that is out of range.
+  // Assigns `number` to `address`, replacing its previous holder. Ignores a number that is out of
+  // range.
   void Set(const Address& address, size_t number);
   // Gives a number to each of these addresses that has none.
   void Assign(const std::vector<Address>& present);
 
-  // 0 if the address has no number.
+  // Returns the number of `address`, or 0 if it has none.
   size_t Of(const Address& address) const;
   bool IsTaken(size_t number) const { return addresses_.contains(number); }
   size_t size() const { return numbers_.size(); }
