@@ -4,13 +4,14 @@
 
 namespace muster::cli {
 
-// Process 1 of a container inherits all orphans, and the kernel drops the signals that it does not
-// handle. If this process is that one, it stays here: it collects orphans, passes on signals, and
-// ends with the exit code of a new child. Only the child returns. Call it before there is a thread.
+// If this process is PID 1, as in a container, forks and returns only in the child. The parent acts
+// as init: it reaps orphans, forwards signals, and exits with the child's exit code. This is needed
+// because PID 1 inherits all orphans and does not receive unhandled signals. Call it before
+// starting any thread.
 void LeaveProcessOne();
 
-// systemd names the process that may use its sockets and its watchdog. Call this in a child of that
-// process, so that the child may.
+// Sets $LISTEN_PID and $WATCHDOG_PID to this process if they name `parent`. Call it after a fork,
+// so that the child may use systemd's activated sockets and watchdog.
 void TakeOverFromParent(pid_t parent);
 
 }  // namespace muster::cli

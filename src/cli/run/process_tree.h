@@ -34,7 +34,7 @@ struct ProcessTree {
 using ProcessTrees = std::vector<ProcessTree>;
 
 // Reads the children of this process from /proc. Without /proc, the result is empty.
-// With socket activation, the port is open even if none of them has it.
+// `is_socket_activated` means that `port` can be open even if no descendant is listening on it.
 ProcessTrees ReadChildProcesses(pid_t command, uint16_t port, bool is_socket_activated);
 
 }  // namespace muster::cli

@@ -16,19 +16,20 @@
 
 namespace muster::cli {
 
+// The command that the reaper runs, and the settings for stopping it.
 struct Application {
   std::vector<std::string> command;
   sigset_t blocked = {};  // the command's initial signal mask
   uint16_t port = 0;
   bool is_socket_activated = false;  // the command inherits a socket with that port
-  int stop_signal = SIGTERM;         // after a crash of the command or of `muster run`
-  Duration stop_timeout = {};        // for the processes that outlive the command
-  std::string notify_socket = {};    // $NOTIFY_SOCKET; empty: inherited
+  int stop_signal = SIGTERM;         // sent if the command or `muster run` crashes
+  Duration stop_timeout = {};        // how long other processes may outlive the command
+  std::string notify_socket = {};    // the command's $NOTIFY_SOCKET; inherited if empty
   std::function<void(const std::string& line)> print = [](const std::string&) {};
 };
 
-// Only the first of kStop, kStopFromTerminal and kStopAfterCrash has an effect. Closing the socket
-// is equivalent to kStop.
+// A message from `muster run` to the reaper. Only the first of kStop, kStopFromTerminal and
+// kStopAfterCrash has an effect. Closing the socket is equivalent to kStop.
 struct ReaperRequest {
   enum Kind : int32_t {
     kForward,
@@ -41,7 +42,8 @@ struct ReaperRequest {
   int32_t signal = 0;
 };
 
-// The reaper exits, and thereby closes the socket, when the application has stopped.
+// A message from the reaper to `muster run`. When the application has stopped, the reaper exits and
+// thereby closes the socket.
 struct ReaperReport {
   enum Kind : int32_t {
     kStartFailed,  // `value` is the errno

@@ -6,9 +6,10 @@
 
 namespace muster::cli {
 
-// Process::RunShell. The command gets a session of its own, so that all its parts can be ended. On
-// a terminal it gets only a process group, because it may need that terminal. If a signal ends this
-// process, the command gets it first, and has a second to end.
+// Implements Process::RunShell. The command runs in its own session, so that all its processes can
+// be terminated. On a terminal it gets only its own process group, because it may need the
+// terminal. A signal that would terminate this process is first forwarded to the command, which has
+// one second to exit.
 std::optional<int> RunShellCommand(const ShellCommand& command);
 
 }  // namespace muster::cli

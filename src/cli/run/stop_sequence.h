@@ -19,9 +19,9 @@ namespace muster::cli {
 class StopSequence {
  public:
   enum class Cause : uint8_t {
-    kRequest,      // no process has the signal yet
-    kGroupSignal,  // our whole process group has the signal, as after Ctrl-C
-    kCrash,        // the command has failed without a request
+    kRequest,      // a stop was requested, and no process has been signalled yet
+    kGroupSignal,  // our whole process group has received the signal, as after Ctrl-C
+    kCrash,        // the command has failed without a stop request
   };
   using Send = std::function<void(pid_t process, int signal)>;
   using Processes = std::vector<const ProcessTree*>;
@@ -30,8 +30,8 @@ class StopSequence {
   static constexpr Duration kReactionTime = Duration::Millis(300);
 
   // `commands` contains the command, or the processes that replaced it, while they run. It must
-  // outlive this object. An orphan without the port that may be about to exit by itself gets the
-  // signal only after `finish_time`.
+  // outlive this object. An orphan that does not use the service's port and may exit on its own,
+  // such as a logger, is signalled only after `finish_time`.
   StopSequence(const std::set<pid_t>* commands, int signal, Duration finish_time, Send send);
 
   void Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
@@ -55,12 +55,13 @@ class StopSequence {
   const int signal_;
   const Duration finish_time_;
   const Send send_;
-  std::set<pid_t> initial_;   // existed before the signal to their ancestor
-  std::set<pid_t> servers_;   // have used the port during the stop
+  std::set<pid_t> initial_;   // processes that existed before their ancestor was signalled
+  std::set<pid_t> servers_;   // processes that have used the service's port during the stop
   std::set<pid_t> wrappers_;  // the ancestors of servers
   std::set<pid_t> signalled_;
   std::map<pid_t, TimePoint> target_since_;
-  // The command is a wrapper, and no server has needed a signal from us so far.
+  // True while the command is assumed to forward the signal: it is a wrapper, and no server has had
+  // to be signalled directly.
   bool command_forwards_ = false;
 };
 

@@ -10,33 +10,35 @@
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/programs/notify_socket.h"
 
-// What systemd offers to the main process of a unit. That is `muster run`, but the program wants
-// it.
+// systemd offers socket activation and notifications to a unit's main process, which is
+// `muster run`. These helpers make both available to the application.
 
 namespace muster::cli {
 
-// The descriptors of socket activation ($LISTEN_FDS), if they are meant for this process.
+// Returns the socket activation descriptors ($LISTEN_FDS), if they are meant for this process.
 std::vector<int> ActivatedSockets();
 
-// Whether one of them has this TCP or UDP port.
+// Returns whether one of `sockets` is bound to this TCP or UDP port.
 bool AnyHasPort(const std::vector<int>& sockets, uint16_t port);
 
-// systemd takes READY=1 and its like only from the main process. So the program sends them here,
-// and this process passes them on.
+// Relays the application's sd_notify messages, such as READY=1, because systemd accepts them only
+// from the main process. After Open, the caller must call Close to release the socket.
 class NotifyRelay {
  public:
-  // `manager`: $NOTIFY_SOCKET.
+  // `manager` is the address of systemd's socket, from $NOTIFY_SOCKET.
   NotifyRelay(uv_loop_t* loop, const std::string& manager);
 
-  // Returns the $NOTIFY_SOCKET for the program. Empty: there is no manager, or no socket.
+  // Opens the relay socket, and returns the $NOTIFY_SOCKET for the application. Returns an empty
+  // string if `manager` was empty or the socket cannot be opened.
   std::string Open();
-  // Messages count if they come from this process, or from root or our own user.
+  // Accepts messages from the process `program`. Those from root and our own user are always
+  // accepted.
   void Trust(pid_t program) { program_ = program; }
-  // Passes on what has come until now.
+  // Relays the pending messages, and closes the socket.
   void Close();
 
  private:
-  // False: there is no message.
+  // Reads one message, and relays it if its sender is trusted. Returns false if none is pending.
   bool PassOne();
 
   uv_loop_t* loop_;
