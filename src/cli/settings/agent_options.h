@@ -12,7 +12,8 @@
 #include "src/cli/common/output.h"
 #include "src/member/common/host_facts.h"
 
-// `muster agent`, and `muster config check` and `muster config show`, which need no agent.
+// This file declares `muster agent`, `muster config check` and `muster config show`. None of them
+// needs a running agent.
 
 namespace muster::cli {
 
@@ -22,22 +23,24 @@ struct ExplainOptions {
   std::optional<Duration> latency = {};
 };
 
-// What the commands have that take the flags of the agent, and read its config file.
+// The options of the commands that accept the agent's flags and read its config file.
 struct SettingsOptions {
   agent::Config agent;
-  std::string file = {};  // of `config check`
-  // `config check` gets the mistakes of the file here. They stop all other commands.
+  std::string file = {};  // the file argument of `config check`
+  // If set, this collects the errors in the config file, for `config check`. All other commands
+  // fail on such an error.
   std::optional<std::vector<Failure>> problems = {};
-  bool is_file_unread = false;                  // it cannot be read, or is not TOML
-  std::vector<std::string> unread_tables = {};  // as in ConfigFile
+  bool is_file_unread = false;                  // the file is unreadable, or is not TOML
+  std::vector<std::string> unread_tables = {};  // see ConfigFile::unread_tables
   bool origin = false;                          // `config show --origin`
   ExplainOptions explain = {};
 };
 
-// The flags of the agent, after some others. They write into `config`, which must outlive them.
+// Returns `others` followed by the agent's flags. These write into `config`, which must outlive
+// them.
 std::vector<OptionDef> AgentDefs(agent::Config* config, std::vector<OptionDef> others = {});
 
-// Prints all that would stop an agent with these options.
+// Prints every problem that would prevent an agent from starting with these options.
 ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
                         const member::HostFacts& host);
 

@@ -6,11 +6,12 @@
 
 namespace muster::cli {
 
-// The folder of "muster.toml" is "muster.d". Its files "*.toml" add services and handlers.
+// The drop-in directory of "muster.toml" is "muster.d". Its "*.toml" files add services and
+// handlers.
 
 bool HasFolderFiles(const std::string& config_path);
 
-// Adds their tables, problems and warnings to `file`, behind its own.
+// Appends the services, handlers, errors and warnings of the drop-in files to `file`.
 void AddFolderFiles(const std::string& config_path, ConfigFile* file);
 
 }  // namespace muster::cli

@@ -14,10 +14,10 @@ struct UntrustedEntry {
   uid_t owner = 0;
 };
 
-// Any user can create an entry in a world-writable directory. So such an entry is trusted only if
-// it belongs to root, to the user of this process, or to the owner of the config file. Returns the
-// first untrusted entry on the way from the directory of `config` to `file`, which is in its
-// folder. Symbolic links are followed.
+// Returns the first untrusted entry on the path from the directory of `config` to the drop-in
+// `file`, following symbolic links. Because any user can create an entry in a world-writable
+// directory, such an entry is trusted only if it belongs to root, to the user of this process, or
+// to the owner of the config file.
 std::optional<UntrustedEntry> FindUntrustedEntry(const ConfigSource& config,
                                                  const ConfigSource& file);
 

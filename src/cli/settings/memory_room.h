@@ -8,18 +8,19 @@
 
 namespace muster::cli {
 
-// How much more memory this process can get, by the tightest of its limits.
+// Available memory: how much more this process can allocate under the tightest of its limits.
 struct MemoryRoom {
-  int64_t bytes = std::numeric_limits<int64_t>::max();  // the maximum: no limit is known
-  std::string limit = {};                               // such as "'ulimit -v'"
-  std::string remedy = {};                              // how to get more
+  int64_t bytes = std::numeric_limits<int64_t>::max();  // stays at the maximum if no limit is known
+  std::string limit = {};                               // the limit's name, such as "'ulimit -v'"
+  std::string remedy = {};                              // tells the user how to raise the limit
 };
 
-// Looks at the available memory without swap, at the cgroups (v1 and v2), and at `ulimit -v` and
-// `ulimit -d`. `root` is the folder that holds proc and sys.
+// Returns the tightest of these limits: available memory without swap, cgroups (v1 and v2),
+// `ulimit -v` and `ulimit -d`. `root` is the directory that contains proc and sys.
 MemoryRoom FindMemoryRoom(const std::string& root = "");
 
-// While it lives, a failed allocation prints the failure and ends the process with its exit code.
+// While this object exists, a failed allocation prints `failure` and exits with its exit code,
+// instead of aborting. Only one instance may exist at a time.
 class OutOfMemoryExit {
  public:
   explicit OutOfMemoryExit(const Failure& failure);

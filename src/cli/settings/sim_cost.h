@@ -11,18 +11,19 @@
 
 namespace muster::cli {
 
-// An estimate for a run of the simulator, on one core.
+// The estimated time and memory that a simulation needs on one core.
 struct SimCost {
-  Duration start;  // until all members know each other
+  Duration start;  // the part of `total` that is spent on forming the cluster
   Duration total;
   int64_t bytes = 0;
 
   static SimCost Of(const sim::Plan& plan);
-  // "about 20 min (19 min of it for the start) and 7.2 GiB of memory"
+  // Returns a text such as "about 20 min (19 min of it for startup) and 7.2 GiB of memory".
   std::string ToText() const;
 };
 
-// The refusal of a run that does not fit into memory. It names a size that fits.
+// Returns a failure if the simulation would not fit in memory. The failure suggests a cluster size
+// that fits, if there is one.
 std::optional<Failure> CheckMemory(const sim::Plan& plan, const MemoryRoom& room);
 
 }  // namespace muster::cli

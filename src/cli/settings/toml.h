@@ -1,6 +1,6 @@
 #pragma once
 
-// toml++, set up once. Include it only from here.
+// This header configures toml++. Always include the library through it.
 
 #include <cstdint>  // toml++ forgets it
 #include <string>
@@ -10,13 +10,13 @@
 
 #define TOML_EXCEPTIONS 0
 #define TOML_HEADER_ONLY 1
-// TOML 1.1: inline tables over several lines, and a comma before their end.
+// Enables TOML 1.1, which allows multi-line inline tables and a trailing comma in them.
 #define TOML_ENABLE_UNRELEASED_FEATURES 1
-// Without its assertions, toml++ reports each wrong date as an error. With them, some end the
-// process, such as "2026-11-20T" and a control character.
+// Disables the assertions of toml++, so that every invalid date is a parse error. Otherwise some
+// abort the process, such as "2026-11-20T" followed by a control character.
 #define TOML_ASSERT(condition) static_assert(true)
-// toml++ does not expect the question whether a letter such as n with tilde is a blank, and its
-// answer is undefined (github.com/marzer/tomlplusplus/issues/190). With this, the answer is no.
+// The whitespace test of toml++ has undefined behaviour for some letters, such as n with tilde
+// (github.com/marzer/tomlplusplus/issues/190). This override makes it return false for them.
 #if __has_include(<toml++/toml.hpp>)  // since 3.4
 #include <toml++/impl/preprocessor.hpp>
 #undef TOML_UNREACHABLE
@@ -34,7 +34,8 @@
 
 namespace muster::cli {
 
-// The error has the remedy that fits its line. `example`: a line of such a file with a text.
+// Parses `text`. On a syntax error, the failure suggests a fix for the offending line. The fix may
+// quote `example`, which must be a valid line with a string value for this kind of file.
 Result<toml::table> ParseToml(std::string_view text, const std::string& path,
                               const std::string& example);
 

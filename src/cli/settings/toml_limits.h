@@ -8,8 +8,9 @@
 
 namespace muster::cli {
 
-// Refuses a text that toml++ must not get. It overflows the stack on a key with many dots, searches
-// its tables one by one, and needs about 100 bytes for each value. Other mistakes are left to it.
+// Rejects input that would be too expensive for toml++, which overflows the stack on a key with
+// many dots, searches tables linearly, and needs about 100 bytes per value. The syntax is not
+// checked here.
 std::optional<Failure> CheckTomlLimits(std::string_view text, const std::string& path);
 
 }  // namespace muster::cli
