@@ -10,27 +10,30 @@
 
 namespace muster::cli {
 
-// "a, b", or "a, b, c and 7 more" if there are more than `max`. In natural order; not escaped.
+// Joins the names in natural sort order, without escaping them. If there are more than `max`, the
+// list is shortened, as in "a, b, c and 7 more".
 std::string ListNames(std::vector<std::string> names, size_t max);
 
-// Collects the results of a query. It keeps each different answer once.
+// Collects the results of a query for display. It groups the members with identical results, so
+// that each distinct response is stored and printed once.
 class QueryResults {
  public:
   void Add(const api::QueryResultAnswer& result);
 
-  // The answers, the largest group first, and then the members without one. Short answers make a
-  // table; otherwise each group is a block. A line at the end says how to see what is left out.
+  // Formats the responses, largest group first, followed by the members that did not respond. Short
+  // responses form a table; otherwise each group is a block. If anything is omitted, a final line
+  // explains how to see it.
   std::string Render(const Output& output, const std::string& summary) const;
 
   size_t different_answers() const;
 
-  // What the members of a group have in common.
+  // The result that all members of a group have in common.
   struct Said {
-    std::string result;  // with the exit code
+    std::string result;  // includes the exit code, if there is one
     std::string detail;
-    std::string bytes;  // a text has lost its last line end
+    std::string bytes;  // the payload; if it is text, the final newline is removed
     bool is_binary = false;
-    auto operator<=>(const Said&) const = default;  // NOLINT(modernize-use-nullptr): a false find
+    auto operator<=>(const Said&) const = default;  // NOLINT(modernize-use-nullptr)
   };
 
  private:
