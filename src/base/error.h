@@ -7,15 +7,17 @@
 
 namespace muster {
 
-// Names a cause. Programs read the name as `cause`, so it never changes. Each one has a row in
-// src/manual/errors.md. A layer declares its codes in its error_codes.h.
+// Identifies the cause of an error. Applications read the name in the `cause` field, so it must
+// never change. Each layer declares its codes in its error_codes.h, and each code needs an entry in
+// src/manual/errors.md.
 struct ErrorCode {
   std::string_view name;
   absl::StatusCode kind;  // decides the HTTP status and the exit code
 };
 
-// What went wrong, and what helps. It is made where the cause is known, and keeps its parts on the
-// way through absl::Status. Code branches on `code`, never on a text.
+// A structured error that says what failed, why, and how to fix it. Create it where the cause is
+// known; its fields survive conversion to absl::Status and back. Callers must branch on `code`,
+// never on the text.
 struct Error {
   Error() = default;  // no error
   Error(const ErrorCode& cause, std::string fact_text, std::string remedy_text = "");
@@ -24,20 +26,20 @@ struct Error {
 
   // A status that was not made from an Error gets the general code of its kind, and no remedy.
   static Error Of(const absl::Status& status);
-  // Its message is Line().
+  // The message of the resulting status is Line().
   operator absl::Status() const;  // NOLINT: implicit, so that functions can return an Error
 
   bool ok() const { return code.empty(); }
   bool Is(const ErrorCode& cause) const { return code == cause.name; }
 
-  // Each of these returns a changed copy.
-  // Says what failed. An earlier `what` moves to the front of the fact.
+  // The following methods return a modified copy.
+  //
+  // Sets `what`. Its previous value is prepended to `fact`.
   Error During(std::string what_failed) const;
-  // Puts "PLACE: " in front, such as a host or a field.
+  // Prefixes the message with "PLACE: ", for example a host or field name.
   Error At(std::string_view place) const;
-  // For a caller that knows a remedy for all causes that bring none.
+  // Sets the remedy only if the error has none.
   Error OrTry(std::string fallback) const;
-  // For a caller whose next step differs from the usual one.
   Error WithRemedy(std::string instead) const;
   Error WithKind(absl::StatusCode instead) const;
   Error WithSetting(std::string name) const;

@@ -12,7 +12,7 @@ namespace muster {
 
 // Where the package installs the manual.
 inline constexpr char kManualFolder[] = "/usr/share/doc/muster/manual/";
-// Begins the line of an error that holds the link.
+// The prefix of the line that links an error message to the manual.
 inline constexpr char kManualLabel[] = "manual: ";
 
 // `page` can end with an anchor.

@@ -10,27 +10,27 @@
 
 namespace muster {
 
-// For "FACT; REMEDY", or a fact alone. Also for the refusal of a join on the wire, which all
-// versions write in this form.
+// Parses "FACT; REMEDY", or a fact alone. All versions also send join rejections in this form.
 Error ReadOlderError(const ErrorCode& code, std::string_view sentence);
 
-// For the `error` of one address in the answer to POST /v1/join.
+// Parses the `error` field of one address in the response to POST /v1/join.
 Error ReadOlderJoinError(std::string_view sentence);
 
-// For an error of the API. `general` is the code of its HTTP status.
+// Converts an API error response. `general` is the default code for its HTTP status.
 Error ReadOlderApiError(const ErrorCode& general, std::string message, std::string hint);
 
-// What `muster agent` has printed on standard error, if its lines are joined by "; ". `ok()` if it
-// has printed no error.
+// Parses the standard error output of `muster agent`, whose lines the caller has joined by "; ".
+// The result is ok() if the output contains no error.
 Error ReadOlderStartError(std::string_view output);
 
-// For the answer of a restart that has failed: the program, if it did not start. Else empty.
+// Returns the binary that did not start according to the message of a failed restart, or an empty
+// string if the restart failed for another reason.
 std::string ReadOlderBrokenProgram(std::string_view message);
 
-// The error of a datastore without the URL with which it begins.
+// Removes the leading "URL: " from a datastore error.
 std::string_view WithoutDatastoreUrl(std::string_view sentence, const std::string& url);
 
-// Whether the API of any version says that it does not know a route, a parameter or a field.
+// Returns whether an agent of any version rejected a route, parameter or field as unknown.
 bool IsUnknownToAgent(const Error& refusal);
 
 }  // namespace muster

@@ -5,21 +5,21 @@
 
 namespace muster {
 
-// For errors that quote a setting in which people write commands or URLs: the text up to its first
-// argument, variable or password, then "...". Such errors reach the log and the clients of the API.
+// Truncates a command or URL with "..." before its first argument, variable value or password. Use
+// it to quote such a setting in an error, because errors reach the log and API clients.
 std::string WithoutSecrets(std::string_view text);
 
-// The text with "<hidden>" for each word that has the form of a key or of a random token: base64,
-// random letters of both cases, or 40 hex digits and more. Host ids and UUIDs stay. Each error,
-// hint and log line passes it before it leaves the program.
+// Replaces each word that looks like an encryption key or a random token with "<hidden>": base64,
+// random mixed-case letters, or at least 40 hex digits. Host ids and UUIDs are kept. Every error,
+// hint and log line must pass through this function before it leaves the process.
 std::string HideSecrets(std::string_view text);
 
-// Whether a value that a user has typed could be a token, or holds one. A token can be any long
-// word, so this is true for far more than HideSecrets() hides. Paths, addresses and DNS names are
-// not meant.
+// Returns whether user input could contain a token. Any long word qualifies, except for paths,
+// addresses and DNS names, so this matches far more than HideSecrets() does.
 bool MayBeToken(std::string_view value);
 
-// For a message about a value that was refused: hides the words of `value` that could be a token.
+// Redacts `text`, a message about the rejected `value`, by hiding each word of `value` that could
+// be a token.
 std::string HideValue(std::string_view text, std::string_view value);
 
 }  // namespace muster

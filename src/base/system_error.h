@@ -6,11 +6,12 @@
 
 namespace muster {
 
-// For the `errno` of any call: the system's words are the fact. Only a lack of descriptors or
-// memory has a remedy, because the others depend on the call.
+// Converts an `errno` to an Error with the text of strerror(). It suggests a fix only for a lack of
+// file descriptors or memory, because other fixes depend on the call.
 Error SystemError(int number);
 
-// For the `errno` of a call on the file or folder `path`. The fact does not repeat the path.
+// Converts the `errno` of an operation on `path`. The caller should name the path in its message,
+// because Error::fact does not.
 Error FileError(int number, const std::string& path);
 
 }  // namespace muster

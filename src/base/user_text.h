@@ -5,12 +5,13 @@
 
 #include "absl/status/statusor.h"
 
-// Text files as people save them. Results point into the input, so no secret is copied.
+// Parsers for text files that users edit. Results point into the input, so that no secret is
+// copied; the input must outlive them.
 
 namespace muster {
 
-// The text of a file, without its byte order mark. kInvalidArgument: it is UTF-16 or UTF-32. The
-// fact begins with "it is".
+// Returns the text without its byte order mark. For UTF-16 or UTF-32, it fails with
+// kInvalidArgument and a message that begins with "it is", so the caller must name the file.
 absl::StatusOr<std::string_view> UserText(std::string_view bytes);
 
 struct UserLine {
@@ -18,15 +19,15 @@ struct UserLine {
   std::string_view text;
 };
 
-// The lines of such a text that are neither empty nor begin with '#', without blanks around them.
-// Lines can end with LF, CRLF or CR.
+// Returns the trimmed lines of `text`, except for empty lines and those that begin with '#'. Lines
+// can end with LF, CRLF or CR.
 std::vector<UserLine> ContentLines(std::string_view text);
 
-// A line without the comment at its end. A comment begins with a blank and '#'.
+// Removes a trailing comment, which begins with a space or tab followed by '#'.
 std::string_view WithoutComment(std::string_view line);
 
-// The content of a file that holds one value, such as a token. kInvalidArgument: it has none or
-// several, or UserText() fails. The message never shows the content.
+// Returns the single value in a file, such as a token. It fails with kInvalidArgument if there is
+// no value or more than one, or if UserText() fails. The message never shows the content.
 absl::StatusOr<std::string_view> OnlyValue(std::string_view bytes);
 
 }  // namespace muster
