@@ -1,7 +1,8 @@
 #pragma once
 
-// What a host of guests needs beside node.h: the port of each guest, and the fields of which the
-// host makes its own messages for them (guests/README.md).
+// Include this beside node.h to use the protocol extensions ("guests"). It provides the interface
+// of each extension, and the field codec for messages that are sent through them
+// (guests/README.md).
 
 #include "src/core/asking/port.h"        // IWYU pragma: export
 #include "src/core/asking/query_port.h"  // IWYU pragma: export

@@ -18,17 +18,17 @@
 
 namespace muster::core::asking {
 
-// One query of this member, until each of its members has a result. It sends a member one thing at
-// a time: the request, or a batch of pieces. After any silence it sends the request again, and the
-// response tells it how to go on.
+// Tracks one outgoing query until every target member has a result. Each target has at most one
+// transmission outstanding: the request, or a batch of fragments. After a timeout, the request is
+// repeated, and the response shows where to resume. The owner must call End() at end().
 class OpenQuery {
  public:
-  // A member is asked at least so often before the time is over, unless round trips are too long.
-  // At 30 % loss, all of them fail once in 10^11 times.
+  // The minimum number of attempts per member within the query's timeout, unless round trips are
+  // too long. At 30% packet loss, all of them fail once in 10^11 times.
   static constexpr int64_t kTriesMin = 40;
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
-  // `ref`: its lane and number.
+  // `ref` holds the lane and number that the owner has assigned to this query.
   OpenQuery(const GuestTools& tools, QueryMailer* mailer, const QueryRef& ref, Query query);
 
   uint64_t id() const { return id_; }
@@ -38,17 +38,19 @@ class OpenQuery {
   void On(const HostId& from, const Reply& reply);
   void On(const HostId& from, const AnswerPiece& piece);
 
-  // Each serves one member. False: none is due. Without a response, the next try comes after
-  // `hop_time` at the earliest.
+  // Sends the request to the next member that is due, and returns false if there is none.
+  // `hop_time` is the minimum retransmission timeout.
   bool SendRequest(Duration hop_time);
-  size_t SendBatch(Duration hop_time);  // returns the number of pieces; 0: none is due
+  // Sends or requests one member's next batch. Returns its number of fragments, or 0 if no member
+  // is waiting.
+  size_t SendBatch(Duration hop_time);
   TimePoint next_request() const { return due_.next(); }
   bool has_batch() const { return !line_.empty(); }
   size_t pieces_under_way() const { return pieces_; }
 
   // When End() is due.
   TimePoint end() const { return open_ == 0 ? began_ : until_; }
-  // Reports all members that have no result, and the end.
+  // Reports the last known status of each member that has no result yet, and then kEnd.
   void End();
 
   size_t bytes() const;
@@ -58,29 +60,30 @@ class OpenQuery {
   using Status = QueryResult::Status;
   enum class Stage : uint8_t { kRequest, kInLine, kBatch, kDone };
   struct LongAnswer {
-    QueryResult result;  // without its texts
+    QueryResult result;  // `data` and `detail` are set after reassembly
     Parcel parcel;
   };
   struct Member {
     HostId id;
-    uint64_t boot = 0;   // of the run that is asked; 0: it has not been asked yet
-    uint64_t stamp = 0;  // of what was sent last
+    uint64_t boot = 0;   // identifies the queried process; 0 before the first request
+    uint64_t stamp = 0;  // QueryRef::stamp of the last transmission
     Stage stage = Stage::kRequest;
-    Status so_far = Status::kSilent;  // its result if the time ended now
-    uint8_t silences = 0;             // in a row
-    uint8_t batch = 0;                // kBatch: its number of pieces
-    Parcel::Pieces wanted = {};       // of the query
+    Status so_far = Status::kSilent;  // the result if the query timed out now
+    uint8_t silences = 0;             // the exponent of the retry back-off
+    uint8_t batch = 0;                // fragments in flight during kBatch
+    Parcel::Pieces wanted = {};       // query fragments that the member lacks
     std::unique_ptr<LongAnswer> answer = nullptr;
   };
 
-  // Takes note of a response. Null: it is of no use.
+  // Records the round-trip time of a response. Returns its sender, or null if that member was not
+  // queried or already has a result.
   Member* Hear(const HostId& from, const QueryRef& ref);
-  // False, with a result, if the member cannot answer.
+  // If the member is down or too old for queries, reports that result and returns false.
   bool CanAnswer(Member* member);
-  // Notes that something is sent now, and when to stop waiting for the response.
+  // Starts the retransmission timer, and returns the header for the message that is sent now.
   QueryRef Stamp(Member* member, Stage stage, Duration hop_time);
   void Enter(Stage stage, Member* member);
-  // For a response after which a batch is needed.
+  // Queues the member for its next batch of fragments, unless the response `ref` is outdated.
   void LineUp(Member* member, const QueryRef& ref);
   void Finish(Member* member, QueryResult result);
   uint32_t IndexOf(const Member* member) const;
@@ -93,11 +96,11 @@ class OpenQuery {
   const TimePoint began_;
   const TimePoint until_;
   std::vector<Member> members_;  // sorted by id
-  DeadlineHeap<uint32_t> due_;   // kRequest and kBatch: when to send the request
-  std::deque<uint32_t> line_;    // kInLine
+  DeadlineHeap<uint32_t> due_;   // when each member's next request is due
+  std::deque<uint32_t> line_;    // members waiting for a batch (kInLine)
   size_t open_ = 0;              // members without a result
-  size_t pieces_ = 0;            // of the members in kBatch
-  size_t long_bytes_ = 0;        // of all long answers that were admitted
+  size_t pieces_ = 0;            // fragments in flight, over all members
+  size_t long_bytes_ = 0;        // total size of the accepted fragmented responses
 };
 
 }  // namespace muster::core::asking

@@ -12,14 +12,15 @@
 
 namespace muster::core::asking {
 
-// A query or an answer as it travels: a label, and data. It is cut into pieces, which can arrive
-// in any order. The label is the name of a query, or the detail of an answer.
+// A query or response, split into fragments ("pieces") that each fit a datagram and can arrive in
+// any order. It holds a label (the query name, or the response's error detail) followed by the
+// data. Read label() and data() only once missing() is empty.
 class Parcel {
  public:
   static constexpr size_t kPieceBytes = kShortAnswerBytesMax;
   static constexpr size_t kBytesMax = kQueryLabelBytesMax + kQueryBytesMax;
 
-  // The sizes, and the first piece.
+  // The sizes and the first fragment, which are sent within a Request or Reply.
   struct Head {
     size_t label_bytes = 0;
     size_t data_bytes = 0;
@@ -38,7 +39,7 @@ class Parcel {
     }
   };
 
-  // A set of pieces, one bit for each.
+  // A bitmap of fragment indexes.
   struct Pieces {
     std::array<uint64_t, 2> bits = {};
 
@@ -57,14 +58,15 @@ class Parcel {
   static_assert(kBytesMax <= kPieceBytes * 8 * sizeof(Pieces));
 
   Parcel() = default;
-  // A whole one.
+  // Creates a complete payload for sending.
   Parcel(std::string_view label, std::string_view data);
-  // One of which only the head has come.
+  // Starts the reassembly of a received payload.
   explicit Parcel(const Head& head);
 
-  // Ignores a piece that is there already, or too short. Fields of a later version can follow it.
+  // Stores a fragment, unless it is a duplicate, out of range or too short. Extra bytes are
+  // ignored, because a later version may append fields.
   void Add(size_t index, std::string_view bytes);
-  // Frees its memory.
+  // Empties the payload and releases its memory.
   void Clear();
 
   const Pieces& missing() const { return missing_; }

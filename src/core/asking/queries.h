@@ -17,11 +17,12 @@
 
 namespace muster::core::asking {
 
-// The queries of users: passes each message to its part, and lets the own queries send in turn.
+// Implements user queries. It dispatches each message to the Responder or an OpenQuery, and
+// schedules the outgoing queries round-robin, so that they share one send budget. The owner must
+// call Run() at next().
 class Queries : public QueryPort {
  public:
-  // Full batches under way, of all queries together: about 120 kB. Short ones count by their
-  // pieces.
+  // Limits the fragments in flight, over all queries, to this many full batches (about 120 kB).
   static constexpr size_t kBatchesMax = 8;
 
   explicit Queries(const GuestTools& tools)
@@ -33,11 +34,11 @@ class Queries : public QueryPort {
   void Answer(uint64_t id, QueryResult result) override { responder_.Answer(id, result); }
   QueryBytes bytes() const override;
 
-  // False: it is no valid message of queries.
+  // Returns false if `body` is not a valid query message.
   bool OnPacket(const HostId& from, std::string_view body);
-  // Nothing is sent before `pause_until`.
+  // Returns when Run() is due. Pending transmissions are not due before `pause_until`.
   TimePoint next(TimePoint pause_until) const;
-  // Sends about `room` datagrams at most, and returns what is left of it.
+  // Sends up to about `room` datagrams, and returns the unused part of that budget.
   size_t Run(size_t room);
   void Check() const;
 

@@ -15,11 +15,11 @@
 
 namespace muster::core::asking {
 
-// Sends the messages of queries to a member. What is for this member itself waits here, so that it
-// is asked like any other.
+// Sends query messages to members by id. Messages to the local member are queued, so that it can be
+// queried like any other. The owner must deliver them with TakeLoopbackMessages().
 class QueryMailer {
  public:
-  static constexpr size_t kBatchMax = 16;  // pieces
+  static constexpr size_t kBatchMax = 16;  // fragments per batch
 
   explicit QueryMailer(const GuestTools& tools)
       : tools_(tools), mailer_(&tools.turn, tools.view, tools.part) {}
@@ -33,7 +33,7 @@ class QueryMailer {
     }
   }
 
-  // Sends the first of the wanted pieces.
+  // Sends up to kBatchMax of the `wanted` fragments. Only the last one carries the stamp.
   template <typename Message>
   void SendBatch(const HostId& to, const QueryRef& ref, const Parcel& parcel,
                  const Parcel::Pieces& wanted) {

@@ -8,17 +8,18 @@
 #include "src/core/asking/query_port.h"
 #include "src/core/common/query_report.h"
 
-// The messages of queries. Their kinds go on from those in asking.h. Only members of level 4 get
-// them. QUERIES.md shows their order.
+// The wire messages for queries. Their kKind values continue those in asking.h. They are sent only
+// to members of protocol level 4 or later. QUERIES.md shows the message flow.
 
 namespace muster::core::asking {
 
-// Stands at the beginning of each message.
+// The header of every message, which identifies the query.
 struct QueryRef {
-  // The asking member has one query at a time in each of its lanes, with rising numbers.
+  // A lane is a slot of the querying member. It holds one query at a time, and `number` increases
+  // with each query, so that receivers can detect duplicates.
   uint64_t lane = 0;
   uint64_t number = 0;
-  // The asking member sets it in what needs a response, and the response repeats it. Others have 0.
+  // A timestamp that the response echoes. It is 0 unless a message needs or is such a response.
   uint64_t stamp = 0;
 
   template <typename Fields>
@@ -31,11 +32,11 @@ struct QueryRef {
 
 // ---- From the asking member ----
 
-// "Take this query." If it comes again: "how far are you?"
+// Starts a query on the receiver. A repeated request polls for its progress.
 struct Request {
   static constexpr uint8_t kKind = 3;
   QueryRef ref;
-  uint64_t boot = 0;  // of the only run that may take it
+  uint64_t boot = 0;  // identifies the only agent process that may accept the query
   uint32_t left_ms = 0;
   Parcel::Head head = {};
 
@@ -49,7 +50,7 @@ struct Request {
   }
 };
 
-// "Send me some of these pieces of your answer." Without pieces: "I need it no more."
+// Requests fragments of a response. An empty set lets the receiver discard the response.
 struct Fetch {
   static constexpr uint8_t kKind = 4;
   QueryRef ref;
@@ -64,13 +65,13 @@ struct Fetch {
 
 // ---- From a member that is asked ----
 
-// "I have no answer yet."
+// Reports why the response is not available yet.
 struct Progress {
   static constexpr uint8_t kKind = 5;
   enum Stage : uint8_t { kRunning, kReceiving, kBusy, kOtherRun };
   QueryRef ref;
   uint8_t stage = kRunning;
-  Parcel::Pieces missing = {};  // kReceiving: of the query
+  Parcel::Pieces missing = {};  // for kReceiving: the query fragments that are still needed
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -100,7 +101,7 @@ struct Reply {
 
 // ---- In both directions ----
 
-// Only the last one of a batch has a stamp.
+// One fragment of a query or response. Only the last fragment of a batch has a stamp.
 template <uint8_t Kind>
 struct Piece {
   static constexpr uint8_t kKind = Kind;

@@ -10,24 +10,26 @@
 #include "src/base/time.h"
 #include "src/core/common/query_report.h"
 
-// All that hosts see of queries, beside core::QueryReport. QUERIES.md has their contract.
+// The query interface for the code that drives a Node. Results arrive as core::QueryReport.
+// QUERIES.md has the contract.
 
 namespace muster::core::asking {
 
-inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // of a payload, and of an answer
-inline constexpr size_t kQueryLabelBytesMax = 256;           // of a name, and of a detail
-inline constexpr size_t kQueriesMax = 16;                    // own ones at a time
+inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // per payload or response
+inline constexpr size_t kQueryLabelBytesMax = 256;           // per name or error detail
+inline constexpr size_t kQueriesMax = 16;                    // concurrent outgoing queries
 inline constexpr Duration kQueryTimeMax = Duration::Seconds(600);
-// A short answer fits one datagram, and always has room. The others of one query share a limit.
+// A short response fits one datagram and is always accepted. The longer responses to a query share
+// kLongAnswersBytesMax.
 inline constexpr size_t kShortAnswerBytesMax = 800;
 inline constexpr size_t kLongAnswersBytesMax = size_t{16} * 1024 * 1024;
-// For the queries of others. One without an answer counts as much as the longest answer.
+// The memory limit for incoming queries. Each pending one reserves space for the largest response.
 inline constexpr size_t kAnsweringBytesMax = size_t{8} * 1024 * 1024;
 
 struct Query {
   std::string name;
   std::string payload;
-  std::vector<HostId> members;  // each one once; this member can be among them
+  std::vector<HostId> members;  // without duplicates; may include the local member
   Duration timeout;
 };
 
@@ -37,18 +39,20 @@ struct QueryBytes {
   size_t answering = 0;  // at most kAnsweringBytesMax
 };
 
-// Call what is not const only within Node::Command. Arguments must keep the limits above.
+// Starts queries and responds to those of other members. Call the non-const methods only within
+// Node::Command, and with arguments that respect the limits above.
 class QueryPort {
  public:
   virtual ~QueryPort() = default;
 
-  // Returns the id in the reports: one kResult for each member, then kEnd. None of them comes
-  // within the call. kResourceExhausted: kQueriesMax are open.
+  // Starts a query, and returns the id that its reports carry: one kResult for each member, and
+  // then kEnd. None is reported during this call. Fails with kResourceExhausted if kQueriesMax
+  // queries are open.
   virtual absl::StatusOr<uint64_t> Begin(Query query) = 0;
-  // Ends an own query without further reports. Members that have taken it go on.
+  // Ends an outgoing query without further reports. Members that have accepted it keep running it.
   virtual void Cancel(uint64_t id) = 0;
-  // Answers a kQuery with kAnswered, kFailed or kNoHandler. Without effect after the first time,
-  // and after kOver.
+  // Responds to a kQuery report. The status must be kAnswered, kFailed or kNoHandler. The call is
+  // ignored if the query already has a response, or if kOver was reported.
   virtual void Answer(uint64_t id, QueryResult result) = 0;
 
   virtual QueryBytes bytes() const = 0;

@@ -17,13 +17,14 @@
 
 namespace muster::core::asking {
 
-// The queries of others. The host gets each of them at most once: this part keeps the highest
-// number of each lane, and never forgets one to make room. It repeats nothing by itself.
+// Handles incoming queries, and reports each to the driver at most once. To detect duplicates, it
+// keeps the highest query number of each lane (see QueryRef), and rejects new queries rather than
+// evict one. Retries are left to the querying member. The owner must call Run() at next().
 class Responder {
  public:
-  // After the end of a lane's last query. No network keeps a datagram that long.
+  // How long a lane is kept after its last query expires. No network delays a datagram that long.
   static constexpr Duration kMemory = Duration::Seconds(120);
-  static constexpr size_t kLaneBytes = 320;  // with its entries in the indexes
+  static constexpr size_t kLaneBytes = 320;  // memory per lane, including index entries
 
   Responder(const GuestTools& tools, QueryMailer* mailer) : turn_(tools.turn), mailer_(*mailer) {}
 
@@ -42,11 +43,11 @@ class Responder {
   enum class Stage : uint8_t { kOver, kReceiving, kRunning, kAnswered };
   struct Lane {
     Stage stage = Stage::kOver;
-    bool is_past = false;  // the time of its query
-    uint8_t status = 0;    // of the answer
+    bool is_past = false;  // the query's timeout has expired
+    uint8_t status = 0;    // QueryResult::Status of the response
     uint32_t exit_code = 0;
     uint64_t number = 0;
-    uint64_t id = 0;  // for the host
+    uint64_t id = 0;  // QueryReport::id
     Parcel parcel;    // kReceiving: the query; kAnswered: the answer
 
     size_t bytes() const;
@@ -54,7 +55,7 @@ class Responder {
 
   // Null unless `ref` names the query that the lane has now.
   Lane* Find(const HostId& from, const QueryRef& ref);
-  // Null: there is no room.
+  // Accepts a new query. Returns null if that would exceed the memory limit.
   Lane* Take(const Key& key, const Request& request);
   void ReportIfWhole(const Key& key, Lane* lane);
   void Respond(const HostId& to, const QueryRef& ref, const Lane& lane);
@@ -65,7 +66,7 @@ class Responder {
   QueryMailer& mailer_;
   std::map<Key, Lane> lanes_;
   LookupMap<uint64_t, Key> running_;  // by id
-  DeadlineHeap<Key> ends_;            // of a lane's query, then of its memory
+  DeadlineHeap<Key> ends_;            // when each query expires, and later its lane
   size_t bytes_ = 0;
 };
 

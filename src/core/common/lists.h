@@ -8,7 +8,7 @@
 
 namespace muster::core {
 
-// The first of `items` whose `field` equals `value`; null if there is none. For short lists.
+// Returns the first item whose `field` equals `value`, or null. The search is linear.
 template <typename Items, typename Field, typename Value>
 auto FindBy(Items& items, Field field, const Value& value) -> decltype(items.data()) {
   for (auto& item : items) {
@@ -17,7 +17,7 @@ auto FindBy(Items& items, Field field, const Value& value) -> decltype(items.dat
   return nullptr;
 }
 
-// Removes that item, and returns it.
+// Removes and returns the first item whose `field` equals `value`, if there is one.
 template <typename Item, typename Field, typename Value>
 std::optional<Item> TakeBy(std::vector<Item>& items, Field field, const Value& value) {
   const auto found = std::ranges::find(items, value, field);

@@ -9,43 +9,44 @@
 
 namespace muster::core {
 
-// What has become of a query at one member.
+// The outcome of a query at one member.
 struct QueryResult {
-  // A member says one of the first three; their numbers travel. The asking node finds the others.
+  // The queried member sends one of the first three values, so their numbers are part of the wire
+  // format. The querying node determines the others.
   enum class Status : uint8_t {
     kAnswered = 0,
-    kFailed = 1,     // its program
-    kNoHandler = 2,  // nothing there answers this name
-    kTooOld,         // its version knows no queries; it was sent nothing
-    kGone,           // it is not up any more
-    kRestarted,      // its last run may have had the query, so this one does not take it
-    kDropped,        // it has answered, but the long answers have no more room
-    // The time is over, and:
-    kSilent,     // nothing has come from it
-    kBusy,       // it had too many queries of others
-    kRunning,    // it has taken the query
+    kFailed = 1,     // the handler failed
+    kNoHandler = 2,  // the member has no handler for this query name
+    kTooOld,         // the member's version does not support queries, so nothing was sent
+    kGone,           // the member is no longer up
+    kRestarted,      // the member restarted, and its previous process may have run the query
+    kDropped,        // the response was discarded because of kLongAnswersBytesMax
+    // The remaining values describe the state when the query timed out.
+    kSilent,     // the member never responded
+    kBusy,       // the member had too many incoming queries
+    kRunning,    // the member had accepted the query, but not finished it
     kInTransit,  // a part of the payload, or of the answer, was still on its way
   };
   Status status = Status::kAnswered;
   std::string data = {};    // kAnswered, kFailed: any bytes
-  std::string detail = {};  // kFailed: what went wrong, for people
-  uint32_t exit_code = 0;   // kFailed; 0: the program has none
+  std::string detail = {};  // kFailed: a human-readable reason
+  uint32_t exit_code = 0;   // kFailed: the handler's exit code, or 0 if it has none
 };
 
-// What a node tells its host about queries (../asking/query_port.h).
+// A notification about a query, from a node to its driver (../asking/query_port.h).
 struct QueryReport {
   enum class Kind : uint8_t {
     kQuery,   // `member` asks; answer with QueryPort::Answer(id, ...)
     kOver,    // nobody waits for the answer to the query `id` any more
-    kResult,  // of our query `id` at `member`; one for each member
+    kResult,  // our query `id` has its result for `member`
     kEnd,     // our query `id` has all its results
   };
   Kind kind = Kind::kQuery;
-  uint64_t id = 0;  // unique in this run, among own queries and those of others
+  uint64_t id = 0;  // unique among the incoming and outgoing queries of this process
   HostId member = HostId();
   std::string name = {};          // kQuery
   std::string payload = {};       // kQuery
-  TimePoint until = TimePoint();  // kQuery: when the asking member stops to wait
+  TimePoint until = TimePoint();  // kQuery: when the query times out
   QueryResult result = {};        // kResult
 
   void AddTo(Digest* digest) const {

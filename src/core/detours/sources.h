@@ -17,11 +17,13 @@
 
 namespace muster::core {
 
-// Knows members whose packets do not come from their advertised address, as behind a NAT
-// (README.md, "Sources").
+// Handles members whose packets do not come from their advertised address, for example behind a NAT
+// (README.md, "Sources"). Because a source address can be forged, it is accepted only after a
+// challenge over TCP. The node must call BeginCall() before it processes each input.
 class Sources : public Part {
  public:
-  // Forged datagrams cause at most so many connections in that time, and one for each member.
+  // These limit the connections that forged datagrams can cause: kChallengesMax within
+  // kChallengeFor, and one per member.
   static constexpr size_t kChallengesMax = 64;
   static constexpr Duration kChallengeFor = Duration::Seconds(2);
 
@@ -29,20 +31,21 @@ class Sources : public Part {
       : Part(turn), view_(view), streams_(*streams) {}
 
   void BeginCall() { caller_ = {}; }
-  // If the source is the sender's, Source::from is the advertised address. Answers in this call go
-  // back to the source.
+  // Resolves the origin of a datagram. If `from` is verified for `sender`, Source::from is the
+  // advertised address. Until the next BeginCall(), responses are sent to `from`.
   Source Identify(const HostId& sender, const Address& from);
-  // For a datagram from a source that is not known. Asks its alleged sender for a proof. If the
-  // datagram is that proof, returns the datagram that has waited for it, if there is one.
+  // Handles a datagram from an unverified address by challenging its alleged sender. If the
+  // datagram completes a challenge, returns the datagram that was held back meanwhile, if any.
   std::string OnUnknown(const Address& from, const wire::Packet& packet, std::string_view bytes);
-  // For a pull that came on a stream. Answers it, if it is a challenge.
+  // Responds to a pull request that arrived over TCP, if it is a challenge.
   void OnPull(const wire::Packet& pull);
   // A stream whose opener has proved to be a member counts as coming from that member's address.
   void OnFrame(StreamId stream, const wire::StreamMessage& frame);
 
   // Where to send datagrams for this advertised address.
   const Address& WayTo(const Address& advertised) const;
-  // The member answers, but not to our datagrams. So its other address gets the next ones.
+  // Switches between the member's advertised address and its verified source address. Call it when
+  // the member is responsive, but not to our datagrams.
   void TryOtherWay(const HostId& member);
 
   void OnChange(const Change& change);
@@ -69,7 +72,7 @@ class Sources : public Part {
   Streams& streams_;
   Alias caller_;
   LookupMap<HostId, Alias> aliases_;
-  LookupMap<Address, Address> ways_;  // of those whose datagrams go to their source
+  LookupMap<Address, Address> ways_;  // advertised address -> source address to use instead
   std::vector<Challenge> challenges_;
 };
 

@@ -7,9 +7,10 @@
 #include "src/base/user_event.h"
 #include "src/core/events/messages.h"
 
-// A *bundle* is a run of small events of one sender that travel as one, and share datagrams and
-// answers (BURSTS.md). On its way it looks like its last event, with the predecessor of its first.
-// It has no name, its `version` is 1, and `unread` holds them.
+// A bundle is a batch of consecutive small events from one sender, which share datagrams and
+// acknowledgements (BURSTS.md). It is encoded as a UserEvent with the sequence of its last event
+// and the predecessor of its first. It has no name, its `version` is 1, and `unread` holds the
+// events.
 
 namespace muster::core::events {
 
@@ -17,12 +18,12 @@ inline constexpr size_t kBundleEventsMax = 256;
 
 inline bool IsBundle(const UserEvent& event) { return !event.is_readable() && event.version != 0; }
 
-// The most that the event takes in a bundle.
+// Returns an upper bound for the encoded size of the event in a bundle.
 inline size_t BytesInBundle(const UserEvent& event) { return event.bytes() + 24; }
 
-// `events` follow each other within one epoch, and fit into kBundleBytesMax.
+// `events` must be non-empty, consecutive within one epoch, and fit into kBundleBytesMax.
 UserEventRef Bundle(std::span<const UserEventRef> events);
-// Empty: the content is not valid.
+// Returns the events of a bundle, or an empty vector if it is malformed.
 std::vector<UserEventRef> Unbundle(const UserEvent& bundle);
 
 }  // namespace muster::core::events

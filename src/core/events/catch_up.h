@@ -18,22 +18,25 @@
 
 namespace muster::core::events {
 
-// Determines whether this member has everything that its peers have (CATCH_UP.md). It has *matched*
-// a peer if their digests are equal, or after an *audit*: the peer has listed all marks that
-// differ, and this member has reached each of them. The caller sends the requests.
+// Determines whether this member has all events and values that its peers have (CATCH_UP.md). It
+// has *matched* a peer if their digests are equal, or after an *audit*: the peer has listed all
+// marks (version vector entries) that differ, and this member has reached each of them. The caller
+// must send a request to TakeAsk() at ask_at(), and call Run() at complete_at().
 class CatchUp {
  public:
-  // Without evidence for this many periods, a peer is asked. Probes over TCP carry no digests.
+  // A peer is queried after this many probe periods without a match or other progress. That is
+  // needed because probes over TCP carry no digests.
   static constexpr int64_t kPeriodsUntilAsk = 5;
-  // This long after a meeting, the members that can be reached are expected to be in the list.
+  // This long after a join, all reachable members are expected to be in the member list.
   static constexpr Duration kDiscoveryTime = Duration::Seconds(10);
-  // If no peer is complete, all must be matched. Among more than kFewPeers, a sample is enough. One
-  // of 64 would slow down the start of 128 agents by a tenth.
+  // If no peer reports a complete set, all peers must be matched, or kSample of them if there are
+  // more than kFewPeers. A sample of 64 would slow down the start of 128 agents by a tenth.
   static constexpr size_t kFewPeers = 64;
   static constexpr size_t kSample = 24;
-  // The first timeout of a request after a meeting. It doubles up to a period.
+  // The first request timeout after a join. It doubles up to one probe period.
   static constexpr Duration kFirstPatience = Duration::Millis(25);
-  static constexpr size_t kFastMatches = 4;  // afterwards, the timeout is half a period
+  // After this many matches, the request timeout is half a probe period.
+  static constexpr size_t kFastMatches = 4;
   static constexpr int kTriesPerPeer = 5;
 
   // `values_outlive_holders` is false for services, which end with their member.
@@ -41,15 +44,17 @@ class CatchUp {
       : turn_(turn), view_(view), values_outlive_holders_(values_outlive_holders) {}
 
   Proof proof() const { return {evidence_at_, is_whole(), !missing_.empty()}; }
-  // Whether users may rely on the set. Unless it is complete, a new member can revoke that.
+  // Returns whether the data is synchronized enough to serve to users. During the initial
+  // synchronization, a new member can make this false again.
   bool is_whole() const;
-  // Whether peers may rely on the set.
+  // Returns whether the initial synchronization has ended with no value missing, so that a peer
+  // only needs to match this member.
   bool is_complete() const { return is_current() && sync_.is_final && missing_.empty(); }
 
   void OnMember(const HostId& id);
   void OnAsk(const HostId& peer);
-  // Whether a list of this peer counts. A list does not say which page it is, so during the initial
-  // synchronization, only that of the last peer asked does.
+  // Returns whether to process a mark list from `peer`. Lists carry no page number, so the initial
+  // synchronization accepts them only from the peer that was queried last.
   bool Accepts(const HostId& peer) const;
 
   void OnMatch(const HostId& peer);
@@ -57,22 +62,22 @@ class CatchUp {
   void BeginList(const HostId& peer, bool is_first, bool is_peer_complete);
   void Owe(const Mark& mark);
   void EndList(bool is_last);
-  // Values arrive in bulk.
+  // Records that a bulk transfer is making progress, which postpones the next request.
   void OnProgress() {
     evidence_at_ = progress_at_ = turn_.now;
     unanswered_ = 0;
   }
-  // Our mark of this subject has moved.
+  // Call this when the local mark of a sender or key has advanced.
   void OnMark(const HostId& subject, const Sequence& latest);
 
-  // When a peer must be asked, because no evidence arrives unrequested.
+  // Returns when to query a peer, unless regular traffic produces a match first.
   TimePoint ask_at() const;
   // Returns the peer to ask now, or null if there is none.
   const MemberView* TakeAsk();
-  // That peer was not asked after all, so its timeout must not grow.
+  // Resets the back-off. Call it if no request was sent to the peer from TakeAsk().
   void Postpone() { unanswered_ = 0; }
 
-  // When Run() makes a whole set complete.
+  // Returns when Run() will end the initial synchronization.
   TimePoint complete_at() const;
   void Run();
 
@@ -83,7 +88,7 @@ class CatchUp {
     uint64_t boot;
     friend bool operator==(const Process&, const Process&) = default;
   };
-  // The initial synchronization, which starts again at each meeting.
+  // The state of the initial synchronization, which restarts whenever Proofs::met_at changes.
   struct Sync {
     TimePoint met_at = TimePoint::Never();
     bool is_final = false;
@@ -94,9 +99,9 @@ class CatchUp {
   };
   struct Audit {
     Process peer;
-    bool is_peer_complete;  // at its first list
+    bool is_peer_complete;  // as reported in the peer's first list
     bool is_listed;
-    LookupMap<HostId, Sequence> owed;  // by subject
+    LookupMap<HostId, Sequence> owed;  // marks that we have yet to reach, by subject
   };
   struct MissingValue {
     Sequence rank;
@@ -110,7 +115,7 @@ class CatchUp {
   // The member that has admitted this one, if it is up and not matched yet.
   const MemberView* UnmatchedSponsor() const;
   const MemberView* NextUnmatched();
-  // The live member that comes next in the table, in a circle.
+  // Returns the next live member in round-robin order, or null if there is none.
   const MemberView* NextPeer(bool only_unmatched = false);
   // Whether a live process has listed marks that we have not reached.
   bool IsInDebt() const;
@@ -125,9 +130,10 @@ class CatchUp {
   // The values that an initial synchronization has not received, by subject. They outlast audits.
   std::map<HostId, MissingValue> missing_;
 
-  size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};  // of NextPeer(), by its argument
+  // The positions of NextPeer(false) and NextPeer(true) in the member table.
+  size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};
   TimePoint asked_at_;
-  TimePoint progress_at_;  // of an audit or a transfer
+  TimePoint progress_at_;  // when an audit or a transfer last advanced
   int unanswered_ = 0;
 };
 

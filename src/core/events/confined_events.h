@@ -13,7 +13,9 @@
 
 namespace muster::core::events {
 
-// An events guest that is silent while a member may be there that must not get its events.
+// Wraps Events so that stored events do not leak into another cluster. While confined, it suspends
+// all event traffic if a live member has not been admitted, or if the member list is incomplete.
+// Start::confinement must not be null; it receives the interface that controls the gate.
 class ConfinedEvents : public Guest, public Port, public Confinement {
  public:
   ConfinedEvents(const GuestTools& tools, const Start& start);
@@ -43,9 +45,9 @@ class ConfinedEvents : public Guest, public Port, public Confinement {
   void Check() const override { events_->Check(); }
 
  private:
-  // With the marks of a member that is not admitted.
+  // The progress of HasOtherValues() for one member.
   struct Comparison {
-    uint64_t after = 0;  // as in Ask
+    uint64_t after = 0;  // the paging cursor for Ask::after
     std::optional<bool> has_other_values;
   };
 
@@ -54,13 +56,13 @@ class ConfinedEvents : public Guest, public Port, public Confinement {
   void Compare(const HostId& member, std::string_view body);
 
   GuestTools tools_;
-  Start as_new_;  // only the limits
+  Start as_new_;  // the history limits, for BeginAnew()
   std::optional<Events> events_;
   LookupSet<HostId> admitted_;
   LookupMap<HostId, Comparison> comparisons_;
   bool is_lifted_;
-  Sequence written_;  // during the silence
-  // Of the table, when has_stranger_ was computed. 0: never.
+  Sequence written_;  // a Written() call that is deferred while traffic is suspended
+  // The member table revision for which has_stranger_ is cached, or 0 if the cache is invalid.
   mutable uint64_t revision_ = 0;
   mutable bool has_stranger_ = false;
 };

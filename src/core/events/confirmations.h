@@ -16,28 +16,29 @@
 
 namespace muster::core::events {
 
-// Finds out how far all members that are up have had our events. The history may drop those at
-// once, so a burst goes as fast as the slowest member (BURSTS.md).
+// Provides flow control by tracking which local events all live members have received. The history
+// may evict those immediately, so a burst runs at the pace of the slowest member (BURSTS.md).
 //
-// A *round* asks each member for its position, again and again, until all have passed the event
-// that was our last at its start. Only a sender that fills its share quickly has rounds.
+// A *round* polls the members repeatedly, until all have the last event that was sent before it
+// began. Rounds run only while this sender fills its share of the history quickly. The owner must
+// call Run() at next().
 class Confirmations {
  public:
-  static constexpr size_t kAtOnce = 64;  // polls without an answer
+  static constexpr size_t kAtOnce = 64;  // outstanding polls
   static constexpr int kRoundsInShare = 4;
-  static constexpr int kWaitsMax = 8;  // hop times between two passes
+  static constexpr int kWaitsMax = 8;  // the longest pause between polling passes, in hop times
 
   Confirmations(Turn* turn, const View& view, Mailer* mailer, Roster* roster, History* history)
       : turn_(*turn), view_(view), mailer_(*mailer), roster_(*roster), history_(*history) {}
 
-  // Whether all members can confirm.
+  // Returns whether the versions of all members support confirmations.
   bool is_possible() const { return view_.table().level() >= wire::Level::kFourth; }
-  // As Port::SetBehind.
+  // See Port::SetBehind().
   void set_behind(bool is_behind) { is_behind_ = is_behind; }
   bool is_behind() const { return is_behind_; }
-  // An own event has left.
+  // Call this for each local event that is sent.
   void Count(const UserEvent& event);
-  // The sender is refused, so a round is due whatever has been counted.
+  // Requests a round regardless of the volume sent, because a send was just rejected.
   void Hurry() { is_due_ = true; }
   void OnPosition(const Source& source, const Position& position);
 
@@ -61,19 +62,19 @@ class Confirmations {
   Roster& roster_;
   History& history_;
   bool is_behind_ = false;
-  Mark left_;  // our last event that has left
-  // What has left since the last round began, or since `counted_at_`.
+  Mark left_;  // the last local event that was sent
+  // The volume sent since `counted_at_`. Each round resets it.
   size_t events_ = 0;
   size_t bytes_ = 0;
   TimePoint counted_at_;
   bool is_due_ = false;
 
-  Mark goal_;               // of the round
-  std::vector<Open> open_;  // sorted
-  size_t missing_ = 0;      // of these
-  size_t asked_ = 0;        // in this pass
+  Mark goal_;               // the event that this round confirms
+  std::vector<Open> open_;  // the members to poll, sorted by id
+  size_t missing_ = 0;      // entries of `open_` that have not confirmed
+  size_t asked_ = 0;        // the index in `open_` of the next member to poll
   int waits_ = 1;
-  TimePoint ask_at_ = TimePoint::Never();  // never: there is no round
+  TimePoint ask_at_ = TimePoint::Never();  // Never() between rounds
 };
 
 }  // namespace muster::core::events

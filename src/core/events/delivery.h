@@ -16,8 +16,9 @@
 
 namespace muster::core::events {
 
-// Keeps a mark for each branch that a fork has bypassed, and reports a gap if another member has
-// had more of a branch (RESTORES.md).
+// Detects events that were lost because their sender was restored from a backup (see forks.h). It
+// keeps a mark (version vector entry) for each abandoned branch, and reports a gap if another
+// member has received more of that branch (RESTORES.md).
 class Branches {
  public:
   Branches(const GuestTools& tools, const MarkTable& marks, const History& history,
@@ -29,11 +30,13 @@ class Branches {
         mark_keeper_(*mark_keeper),
         stats_(*stats) {}
 
-  // An event of this epoch bypasses the last ones that we have had of the sender.
+  // Records the sender's current position as the end of a branch that `epoch` has abandoned.
   void KeepBranch(const HostId& sender, uint64_t epoch);
-  // Another member has had more of a branch than we. False: we have not passed the fork yet.
+  // Adopts a peer's higher mark for a branch, and reports the missed events as a gap. Returns false
+  // and does nothing if this member has not reached the fork yet.
   bool TakeBranch(const Fork& fork, const Mark& branch);
-  // If the history has dropped the first event of this run, the asker will never see the fork.
+  // Records a branch on behalf of a peer that pulls from it, if the history has evicted the first
+  // event after the fork. That peer could not detect the fork itself.
   void OnPull(const Pull& pull);
 
  private:
@@ -47,8 +50,9 @@ class Branches {
   Stats& stats_;
 };
 
-// Delivers events in the order of their senders. An early event waits in the history until Pulls
-// has fetched its predecessors, or until they are reported as a gap.
+// Delivers each sender's events in order. An out-of-order event waits in the history until Pulls
+// has fetched its predecessors, or until they are reported as a gap. Everything in Parts must
+// outlive this object.
 class Delivery {
  public:
   struct Parts {
@@ -61,25 +65,27 @@ class Delivery {
     Branches& branches;
     Stats& stats;
   };
-  // `only_values`: as in Start.
+  // See Start::only_values.
   Delivery(const GuestTools& tools, bool only_values, const Parts& parts)
       : tools_(tools), only_values_(only_values), parts_(parts) {}
 
-  // A whole event that came from `source`, in the order of its sender or not.
+  // Processes a fully reassembled event from `source`, which may be out of order.
   void Take(const UserEventRef& event, const Source& source, bool is_of_burst = false);
-  // False: we lack nothing of them.
+  // Compares a peer's marks with ours, and requests the missing events and values. Returns whether
+  // any of the marks was new to this member.
   bool WantLacking(const Source& source, const std::vector<Mark>& marks);
   void OnNone(const Source& source, const None& none);
-  // Moves the mark of a sender.
+  // Advances the sender's mark to this event.
   void Move(const UserEvent& event);
-  // Of this member, also an event that has not left yet.
+  // Returns the latest sequence of a sender or key. For the local member, it includes events that
+  // are accepted but not yet sent.
   Sequence LatestOf(const HostId& subject) const;
 
  private:
   void Deliver(const UserEventRef& event);
-  // Delivers what is here already and comes next.
+  // Delivers the sender's buffered events that are now in order.
   void DeliverHeld(const HostId& sender);
-  // Passes over all events up to `last`: kBegin or kGap.
+  // Skips the sender's events up to `last`, and reports that as `kind` (kBegin or kGap).
   void PassOver(EventReport::Kind kind, const HostId& sender, const Sequence& last,
                 TimePoint sent_at);
   void Move(const HostId& sender, const Sequence& latest, TimePoint sent_at);

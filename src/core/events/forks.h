@@ -6,21 +6,23 @@
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
 
-// After a restore, a sender's next event can name a predecessor that is not its last one. Its
-// events *fork*, and the old *branch* is bypassed. A member that is on that branch keeps a mark for
-// it, as for a sender (RESTORES.md). These functions name such marks; all versions must agree.
+// After a restore from a backup, a sender continues from an older event. Its event sequence
+// *forks*, and the events sent since the backup form an abandoned *branch*. Members track a branch
+// in their version vector under a synthetic sender id (RESTORES.md). These functions convert
+// between forks and such ids, and must give the same results in all versions.
 
 namespace muster::core::events {
 
 struct Fork {
-  uint64_t sender_half = 0;  // HostId::hi
-  uint64_t epoch = 0;        // of the event that has bypassed the branch
+  uint64_t sender_half = 0;  // HostId::hi of the sender
+  uint64_t epoch = 0;        // the epoch of the first event after the fork
 
   friend bool operator==(const Fork&, const Fork&) = default;
 };
 
 HostId SubjectOf(const Fork& fork);
-// One in 16 million ids of hosts also looks like a fork.
+// Reverses SubjectOf(). The caller must rule out real host ids, because one in 16 million of them
+// also decodes as a fork.
 std::optional<Fork> ForkOf(const HostId& subject);
 
 }  // namespace muster::core::events

@@ -14,8 +14,9 @@
 
 namespace muster::core::events {
 
-// Tracks whether each event that this run has accepted has reached at least one peer, so that the
-// member can leave without losing it. Until Drain(), it only observes messages that arrive anyway.
+// Tracks whether every event that this process has accepted has reached at least one peer, so that
+// the member can leave without losing any. Until Drain(), it only observes regular traffic.
+// Afterwards, the owner must call Run() at next().
 class Handoff {
  public:
   Handoff(Turn* turn, Mailer* mailer, Roster* roster, const MarkTable& marks)
@@ -24,7 +25,7 @@ class Handoff {
   void OnAccepted(const UserEvent& event);
   bool has_undelivered() const { return delivered_ < accepted_; }
 
-  // ---- What a peer has ----
+  // ---- Evidence of which local events a peer has received ----
   void OnReceived(const UserEvent& event_or_bundle);
   void OnPosition(const Sequence& latest);
   void OnDigest(uint32_t digest);
@@ -41,7 +42,7 @@ class Handoff {
 
  private:
   static constexpr Duration kPollEvery = Duration::Millis(50);
-  // After this many polls, the packets also take TCP, in case UDP is blocked.
+  // After this many polls, packets are also sent over TCP, in case UDP is blocked.
   static constexpr size_t kUdpPolls = 6;
 
   Turn& turn_;

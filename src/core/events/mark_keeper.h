@@ -14,13 +14,13 @@
 
 namespace muster::core::events {
 
-// The only writer of the MarkTable. It tells Checks of each new mark, and ends marks together with
-// their events. Silent senders end after kMemory. So do removals, unless keeps_removals(). While
-// all members have level 5, the value of a member ends with that member, so that no removal has to
-// travel (SCALE.md).
+// The version vector writer: all changes to the MarkTable must go through it, so that Checks is
+// notified and entries ("marks") expire together with their events. Inactive senders expire after
+// kMemory, and so do tombstones unless keeps_removals(). If all members have protocol level 5, a
+// member's value expires with that member, so that no removal has to be sent (SCALE.md).
 class MarkKeeper {
  public:
-  // So long the value of a dead member is still compared, and that of an unknown one is kept.
+  // How long a dead member's value is still synchronized, and an unknown member's value is kept.
   static constexpr Duration kGrace = Duration::Seconds(600);
   static constexpr size_t kAtOnce = 1024;
 
@@ -31,14 +31,14 @@ class MarkKeeper {
   void SetMark(const Mark& mark);
   void OnMember(const HostId& id);
 
-  // Whether old removals of users' values are limited only by their number (VALUES.md).
+  // Returns whether tombstones of user values are evicted by count only, not by age (VALUES.md).
   bool keeps_removals() const {
     return name_.empty() &&
            (!has_older_member_ || tools_.view.table().level() >= wire::Level::kSixth);
   }
   void EvictRemovals();
   TimePoint begins() const { return begins_; }
-  // Whether we skip what the sender sent at that time: it was before we were new.
+  // Returns whether an event is skipped because it was sent before this member first started.
   bool IsBeforeUs(const HostId& sender, TimePoint sent_at) const;
 
   TimePoint next() const { return std::min({due_.next(), review_at_, forget_at_}); }
@@ -48,22 +48,23 @@ class MarkKeeper {
   static constexpr Duration kForgetEvery = Duration::Seconds(3600);
 
   void OnValue(const HostId& subject);
-  // Makes the mark dormant, or wakes it. True: the value is of no more use.
+  // Includes the value in digests or excludes it, depending on the state of its member. Returns
+  // true if the value can be dropped.
   bool Review(const HostId& subject);
   void Drop(const HostId& subject);
   void Forget();
 
   GuestTools tools_;
   const std::string_view name_;  // Start::member_values
-  const TimePoint begins_;       // this member is new at that time, and wants no older events
+  const TimePoint begins_;       // a new member skips events from before this time
   MarkTable& marks_;
   History& history_;
   Retained& retained_;
   Checks& checks_;
   bool is_on_ = tools_.view.table().level() >= wire::Level::kFifth;
-  bool has_older_member_ = false;   // one was listed since the cluster last had level 6
-  DeadlineHeap<HostId> due_;        // by subject
-  std::vector<HostId> unreviewed_;  // since the level has changed
+  bool has_older_member_ = false;   // a member below level 6 may still expire tombstones
+  DeadlineHeap<HostId> due_;        // when to call Review() for each subject
+  std::vector<HostId> unreviewed_;  // subjects to review after a protocol level change
   TimePoint review_at_ = TimePoint::Never();
   TimePoint forget_at_ = TimePoint::Never();  // never while there are no marks
 };

@@ -9,9 +9,9 @@
 #include "src/base/user_event.h"
 #include "src/core/events/port.h"
 
-// A *patch* is a small event that travels in place of a retained value. Each member makes the value
-// from it and from the value before. The patch has the name and key of the value, and is not
-// retained. The value is the next event of the same sender.
+// A patch is a delta that is sent instead of a retained value, to save bandwidth. Each receiver
+// applies it to the previous value. It is a non-retained event with the value's name and key, and
+// the resulting value gets the sender's next sequence number.
 
 namespace muster::core::events {
 
@@ -19,7 +19,7 @@ namespace muster::core::events {
 struct Patch {
   static constexpr uint8_t kKind = 1;
   uint64_t version = 0;  // of the new value
-  uint64_t hash = 0;     // of its payload
+  uint64_t hash = 0;     // of the new value's payload
   std::string change;    // for Start::apply_change
 
   template <typename Fields>
@@ -31,12 +31,12 @@ struct Patch {
   }
 };
 
-// The patch from `old` to `value`, without sender, sequence and time. Null if `change` does not
-// lead there, or saves no bytes.
+// Returns the patch from `old` to `value`, or null if `change` does not produce `value` or saves no
+// bytes. The caller must set the sender, sequence and time.
 std::shared_ptr<UserEvent> MakePatch(ApplyChange apply, const UserEvent& old,
                                      const UserEvent& value, std::string_view change);
 
-// The value after `old`, byte for byte as its sender has it. Null if `event` is no patch for `old`.
+// Returns the new value exactly as its sender has it, or null if `event` is not a patch for `old`.
 UserEventRef ApplyPatch(ApplyChange apply, const UserEvent& old, const UserEvent& event);
 
 }  // namespace muster::core::events

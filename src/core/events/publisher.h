@@ -17,7 +17,8 @@
 
 namespace muster::core::events {
 
-// Accepts or rejects this member's events, and passes them from Outgoing to the Spreader.
+// The send path for local events. It validates and rate-limits them, queues them in Outgoing, and
+// passes them to the Spreader. Everything in Parts must outlive this object.
 class Publisher {
  public:
   struct Parts {
@@ -34,29 +35,31 @@ class Publisher {
     Handoff& handoff;
     Stats& stats;
   };
-  // `only_values`: as in Start.
+  // See Start::only_values.
   Publisher(const GuestTools& tools, bool only_values, const Parts& parts)
       : tools_(tools), only_values_(only_values), parts_(parts) {}
 
   SendResult Send(Draft draft);
-  // Lets own events and questions for receipts leave, as far as there is room. Ends every call.
+  // Sends queued events and receipt requests while the send window has room. The owner must call it
+  // after processing each input.
   void Pump();
-  // An agent often sends before it has joined. Somebody is there to hear of it now.
+  // Returns whether an event was published while there were no peers, and can now be sent to one.
   bool MustTell() const { return untold_ != nullptr && tools_.view.others_up() > 0; }
 
-  TimePoint next() const;  // unless MustTell()
+  // Returns when Run() is due. It is also due whenever MustTell() is true.
+  TimePoint next() const;
   void Run();
 
  private:
   // Clears Draft::is_retained if there is no value to remove, and the removal cannot be recorded.
   absl::Status Validate(Draft* draft) const;
-  // Lets one event or one bundle leave. False: none is ready.
+  // Sends one event or bundle. Returns false if none is ready.
   bool SendNext();
 
   GuestTools tools_;
   const bool only_values_;
   Parts parts_;
-  UserEventRef untold_;  // our last event that left while we were alone
+  UserEventRef untold_;  // the last event that was published while no peer was up
 };
 
 }  // namespace muster::core::events

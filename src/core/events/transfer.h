@@ -11,28 +11,31 @@
 
 namespace muster::core::events {
 
-// Fetches all values of a peer over one stream, and gives ours to others (SCALE.md). The receiver
-// asks for a few pages at a time, so it sets the pace, and the giver keeps no state.
+// Transfers all retained values over one TCP stream, which is faster than pulling many of them
+// individually (SCALE.md). It implements both sides. The receiver requests a few pages at a time,
+// so it sets the pace and the sender keeps no state. The owner must call Run() at next().
 class Transfer {
  public:
   static constexpr int kPagesAtOnce = 2;
-  // A member that lacks fewer values pulls them one by one.
+  // A transfer starts only if at least kLackMin values, and at least 1/kLackShare of the peer's
+  // values, are missing.
   static constexpr size_t kLackMin = 32;
-  static constexpr size_t kLackShare = 8;  // ... or fewer than an eighth
-  // So does one whose streams have brought nothing so often.
+  static constexpr size_t kLackShare = 8;
+  // After this many streams without progress, values are pulled individually.
   static constexpr int kTriesMax = 2;
   static constexpr Duration kPatience = Duration::Seconds(4);
 
   Transfer(const GuestTools& tools, const MarkTable& marks, const Retained& retained)
       : tools_(tools), marks_(marks), retained_(retained) {}
 
-  // A peer has so many values. False: a transfer is not worth it.
+  // Starts to fetch from a peer that has `theirs` values. Returns false if the caller should pull
+  // values individually instead.
   bool Begin(const HostId& peer, uint64_t theirs);
-  // A comparison has reached its end, so the next transfer is for a new lack.
+  // Makes the next transfer start from the beginning. Call it when a comparison has finished.
   void Reset();
   bool is_active() const { return tools_.streams.Find(stream_) != nullptr; }
   StreamId stream() const { return stream_; }
-  // Returns the values, and asks for more.
+  // Returns the values in the page, and requests further pages if needed.
   std::vector<UserEventRef> OnPage(const Page& page);
   void OnAsk(StreamId stream, const PageAsk& ask);
 
@@ -48,7 +51,7 @@ class Transfer {
   const MarkTable& marks_;
   const Retained& retained_;
   StreamId stream_ = 0;
-  uint64_t after_ = 0;  // a new stream goes on here
+  uint64_t after_ = 0;  // the cursor from which a new stream resumes
   int tries_ = 0;
   TimePoint late_at_;
 };

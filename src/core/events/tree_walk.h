@@ -9,11 +9,12 @@
 
 namespace muster::core::events {
 
-// Descends with one peer into the prefixes in which their marks differ, one question at a time
-// (SCALE.md).
+// Finds where our version vector differs from a peer's without exchanging all of it. As in a Merkle
+// tree, it descends only into prefixes whose checksums differ, one request at a time (SCALE.md).
+// The owner must call Run() at next().
 class TreeWalk {
  public:
-  static constexpr int kTriesMax = 6;  // of each question but the first
+  static constexpr int kTriesMax = 6;  // attempts per request; the root request is sent only once
 
   TreeWalk(const Turn& turn, Mailer* mailer, const MarkTable& marks)
       : turn_(turn), mailer_(*mailer), marks_(marks) {}
@@ -21,9 +22,9 @@ class TreeWalk {
   void Begin(const HostId& peer, const Address& address);
   void Stop() { open_.clear(); }
   bool is_active() const { return !open_.empty(); }
-  // Whether this answers the present question.
+  // Returns whether `answer` is the response to the outstanding request.
   bool Awaits(const HostId& peer, const TreeAnswer& answer) const;
-  // Takes that answer, and asks the next question, if there is one.
+  // Processes a response and sends the next request, if any. Awaits() must be true for it.
   void Descend(const TreeAnswer& answer);
 
   TimePoint next() const { return is_active() ? late_at_ : TimePoint::Never(); }
@@ -37,7 +38,7 @@ class TreeWalk {
   const MarkTable& marks_;
   HostId peer_;
   Address address_;
-  std::vector<Prefix> open_;  // the last one is being asked
+  std::vector<Prefix> open_;  // a stack of prefixes to compare; the top one is in flight
   int tries_ = 0;
   TimePoint late_at_;
 };

@@ -10,16 +10,17 @@
 
 namespace muster::core::events {
 
-// Epochs of events and versions of values that no earlier run of this member has used, whatever its
-// disk remembers (RESTORES.md). They are the time of day, in steps of 10 ms since 1970.
+// Generates event epochs and value versions that no earlier process of this member has used, even
+// if its disk was restored from a backup (RESTORES.md). They are wall-clock times, in units of 10
+// ms since 1970.
 class UniqueNumbers {
  public:
   explicit UniqueNumbers(const Turn& turn) : turn_(turn), is_first_run_(turn.identity.epoch <= 1) {}
 
-  // There is no earlier run, so plain counts are unique.
+  // Returns whether the member has never run before, in which case plain counters are unique.
   bool is_first_run() const { return is_first_run_; }
 
-  // The number for this time of day, or 0 if the time is implausible. `time_us`: as in Draft.
+  // Converts a wall-clock time (see Draft::time_us) to a number. Returns 0 if it is implausible.
   uint64_t OfTime(uint64_t time_us = 0) const {
     const auto uptime = static_cast<uint64_t>((turn_.now - turn_.started).micros());
     if (time_us == 0) time_us = turn_.identity.attributes.boot + uptime;
@@ -28,12 +29,13 @@ class UniqueNumbers {
 
   uint64_t Above(uint64_t known, uint64_t time_us = 0) const {
     const uint64_t time = OfTime(time_us);
-    // If the clock is behind, the microseconds of the start tell two runs apart.
+    // If the clock is behind, the microseconds of the start time distinguish two processes.
     const uint64_t skipped = known + 1 + turn_.identity.attributes.boot % kSkipMax;
     return std::min(time > known ? time : skipped, Incarnation::kEpochMax);
   }
 
-  // Unset: the number, or those of the run that began at `boot`, are no times.
+  // Returns whether `number` predates the process that started at `boot`, or nullopt if either is
+  // not a plausible time.
   static std::optional<bool> IsBefore(uint64_t number, uint64_t boot) {
     if (number < kTimeMin || boot / kStepUs >= kTimeMax) return std::nullopt;
     return number < boot / kStepUs;

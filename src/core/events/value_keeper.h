@@ -14,7 +14,8 @@
 
 namespace muster::core::events {
 
-// Merges values into the retained set and sets their marks. It also makes and applies patches.
+// Merges values into the retained set, and keeps the version vector consistent with that set. It
+// also creates and applies patches. The objects that it points to must outlive it.
 class ValueKeeper {
  public:
   // Restores the values in `start`.
@@ -23,15 +24,15 @@ class ValueKeeper {
 
   bool keeps_removals() const { return mark_keeper_.keeps_removals(); }
 
-  // False if the set has a newer value.
+  // Merges a retained event without reporting it. Returns false if the set has a newer value.
   bool TakeValue(const UserEventRef& event);
-  // The same for an event that readers do not get in its order. They hear of the new value.
+  // Merges an event that bypasses ordered delivery, and reports its value as kValue if it is new.
   void TakeValueAlone(const UserEventRef& event);
-  // The values of events that are here, but will never be delivered.
+  // Merges the values of the buffered events in (`after`, `last`], which delivery is skipping.
   void TakeHeldValues(const HostId& sender, const Sequence& after, const Sequence& last);
-  // Applies the patches that are here already and follow the value of this event's key.
+  // Applies any buffered patches to the current value of this event's key.
   void TakePatches(const UserEvent& of_key);
-  // The patch that may travel in place of our next value. Null: the value itself travels.
+  // Returns a patch to send instead of `value`, or null if the full value must be sent.
   std::shared_ptr<UserEvent> PatchFor(const UserEvent& value, std::string_view change) const;
 
  private:

@@ -12,10 +12,12 @@
 
 namespace muster::core {
 
-// Names one run of a member. Never 0. All versions must compute it alike.
+// Returns a non-zero id for one agent process of a member. All versions must compute the same id.
 uint32_t RunOf(const HostId& id, uint64_t boot);
 
-// Tells packets for this run of the agent from those that may have been recorded before it.
+// Provides replay protection across restarts. It labels outgoing packets with the receiver's
+// RunOf(), and rejects incoming ones that were meant for another process. The node must call
+// BeginCall() before it processes each input.
 class Freshness : public RunLabels {
  public:
   Freshness(Turn* turn, const View& view);
@@ -23,7 +25,7 @@ class Freshness : public RunLabels {
   Freshness& operator=(const Freshness&) = delete;
 
   void BeginCall() { asker_ = Address(); }
-  // False: nothing in the datagram may be believed.
+  // Returns false if the datagram may be a replay, in which case its content must not be trusted.
   bool OnDatagram(const Address& from, const wire::Packet& packet);
   void OnChange(const Change& change);
   void Label(const Address* to, wire::Packet* packet) override;
@@ -34,8 +36,8 @@ class Freshness : public RunLabels {
   const Replays replays_;
   const uint32_t own_run_;
   const View& view_;
-  LookupMap<Address, HostId> holders_;  // saves searches; entries can be outdated
-  Address asker_;                       // of the datagram that this call answers
+  LookupMap<Address, HostId> holders_;  // a cache for MemberAt(); entries can be stale
+  Address asker_;                       // the source of the datagram being processed
   uint32_t askers_run_ = 0;
 };
 

@@ -15,44 +15,49 @@
 
 namespace muster::core {
 
-// The members that this node has lost (FORMER.md). It knows where failed, forgotten and remembered
-// ones may still run, and which ones have left.
+// Keeps the addresses of lost members, so that the node can reconnect after a partition or restart
+// (FORMER.md). A *remembered* member was saved by the previous process; a *forgotten* one has
+// failed, and its tombstone has expired. It also records who has left, so that stale updates cannot
+// revive them. The node must report all table changes and expired tombstones.
 class AddressBook : public Part {
  public:
-  // `former`: the members of the last run.
+  // `former` holds the members that the previous process saved.
   AddressBook(Turn* turn, const View& view, const std::vector<wire::Update>& former);
 
   // ---- Whom to dial ----
-  // Zero: no remembered or forgotten member had this address.
+  // Returns the remembered or forgotten member at this address, or a zero id if there is none.
   HostId IdAt(const Address& address) const;
   std::vector<Address> Remembered() const;
   std::vector<Address> Forgotten() const;
   bool has_forgotten() const { return !forgotten_.empty(); }
-  // The failed members of the table, the most promising first.
+  // Returns a failed member; lower ranks are more likely to be still running. `rank` must be less
+  // than the number of failed members.
   const MemberView& FailedOfRank(size_t rank) const;
 
   // ---- Who has left ----
-  // Null if that is not known, or if the table has the member. The state is `pruned` for a leave
-  // that users no longer see.
+  // Returns the update with which the member left, or null if none is recorded or the member is in
+  // the table. Its state is `pruned` if users no longer see the member.
   const wire::Update* LeaveOf(const HostId& id) const;
-  // Those leaves and the forgotten members, for the next run.
+  // Appends the members that have left or are forgotten, so that they can be saved for a restart.
   void AppendIds(std::vector<HostId>* ids) const;
   std::optional<wire::Update> MemoryOf(const HostId& id) const;
-  // Whether the claim only repeats the leave of a former self that was reaped.
+  // Returns whether the update repeats the leave of a member that was removed from the table, and
+  // whose name belongs to a later member that has also left.
   bool IsReaped(const wire::Update& claim) const;
-  // For a claim that such a leave outranks: the leave. So an old list cannot bring a member back.
+  // If a recorded leave or failure supersedes `claim`, returns the update to apply instead, so that
+  // a stale list cannot bring the member back.
   std::optional<wire::Update> Overrule(const wire::Update& claim) const;
 
   void OnChange(const Change& change);
-  // A tombstone has ended. If its member had failed, it may only be behind a long split.
+  // Records an expired tombstone. A failed member may still be running behind a long partition.
   void OnExpired(const MemberView& tombstone);
   bool IsForgotten(const wire::Update& claim) const;
 
  private:
   struct Entry {
     wire::Update claim;
-    TimePoint at;     // of its verdict
-    int64_t ran = 0;  // higher if it ran longer
+    TimePoint at;     // when the member failed or left
+    int64_t ran = 0;  // orders members by their uptime; not a duration
   };
 
   void AddForgotten(Entry entry);

@@ -5,15 +5,16 @@
 #include "src/core/common/options.h"
 #include "src/wire/message.h"
 
-// Why a join has failed. If a peer has answered, the fact ends with the versions of both agents.
+// These functions build the errors for a failed join. Those for a peer's rejection name the
+// versions of both agents.
 
 namespace muster::core {
 
 Error RefusalError(const wire::StreamMessage& answer, const Identity& self);
 Error OtherClusterError(const wire::StreamMessage& answer, const Identity& self);
-// `why` replaces the usual error for this end.
+// Describes a connection that ended early. Unless `why` is ok(), it replaces the default error.
 Error StreamEndError(StreamEnd end, const Error& why, const Identity& self);
-// The peer has admitted us at `dialled`, but does not answer at the address that it advertises.
+// Describes a peer that admitted us at `dialled`, but does not respond at its advertised address.
 Error UnreachableDoorError(const wire::Attributes& door, const Address& dialled);
 
 }  // namespace muster::core

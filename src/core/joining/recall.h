@@ -19,38 +19,39 @@
 
 namespace muster::core {
 
-// The members of the last run that the table does not have yet (FORMER.md, "After a restart"). It
-// waits for them, and then states them as failed.
+// The awaited members: those that were known before a restart, but are not in the table yet
+// (FORMER.md, "After a restart"). Any that do not return in time are declared failed, so that a
+// restart does not hide an outage. The node must report table changes, and call Run() at next().
 class Recall : public Part {
  public:
-  // `former`: what MemoryOf() returned in the last run.
+  // `former` holds what MemoryOf() returned in the previous process.
   Recall(Turn* turn, const View& view, OwnNetwork* network, Prober* prober, AddressBook* book,
          Claims* claims, const std::vector<wire::Update>& former);
 
-  // Of whom the next run should know, and what.
+  // Ids() lists the members to save for the next start, and MemoryOf() returns the record of each.
   std::vector<HostId> Ids() const;
   std::optional<wire::Update> MemoryOf(const HostId& id) const;
-  // Those that will be stated as failed.
+  // Returns the members that will be declared failed unless they return.
   std::vector<const wire::Update*> Awaited() const;
-  // Those of them that had not failed before.
+  // Returns how many awaited members had not already failed before the restart.
   size_t not_back() const { return not_back_; }
   // Whether an awaited member might answer if our network worked.
   static bool IsMissed(const wire::Update& member);
-  // 0: the member is not remembered.
+  // Returns the saved epoch of a member, or 0 if there is none.
   uint64_t EpochOf(const HostId& id) const;
-  // Whether it is a member, in this run or in the last one.
+  // Returns whether the host is a member now, or was one before the restart.
   bool Knows(const HostId& id) const { return view_.Has(id) || Find(id) != nullptr; }
-  // Whether this node has no record of it, not even as a removed member.
+  // Returns whether this node has no record of the host, not even as a removed member.
   bool IsNewHost(const HostId& id) const { return !Knows(id) && !book_.MemoryOf(id); }
 
   void OnChange(const Change& change);
-  // A peer has admitted us. Call it before the claims of the answer are merged.
+  // Call this when a peer has accepted our join, before merging the updates in its response.
   void OnWelcome(const wire::StreamMessage& answer);
   // A member has reported its uptime. Agents before 0.14.0 report 0.
   void OnUptime(const HostId& id, uint64_t running_ms);
-  // A host answers at this address, but no agent of our cluster does.
+  // Records that the host at this address is reachable, but runs no agent of our cluster.
   void OnRefusal(const Address& address);
-  // Ends the wait for one member, if it is awaited.
+  // Declares the member failed immediately, if it is awaited.
   void GiveUp(const HostId& id);
 
   TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : look_at_; }
@@ -58,7 +59,7 @@ class Recall : public Part {
   void Check() const;
 
  private:
-  // Null if the last run did not know it, or if its leave is hidden.
+  // Returns the record of a member that is awaited, or has left and is not pruned; otherwise null.
   const wire::Update* Find(const HostId& id) const;
   void Count(const wire::Update& member, int sign);
   void ForgetAwaited();
@@ -73,10 +74,12 @@ class Recall : public Part {
   Prober& prober_;
   AddressBook& book_;
   Claims& claims_;
-  std::map<HostId, wire::Update> former_;  // `reason` is the one to state
-  // All members of the last run, also those that are back. True: it should remember us, too.
+  std::map<HostId, wire::Update> former_;  // awaited members, with the failure reason to declare
+  // All members from before the restart, including those that have returned. The value is true if
+  // the member's version also saves its peers.
   std::map<HostId, bool> remembered_;
-  // By their own clocks, these members started long before us. Their uptime will decide.
+  // Members that started long before us, by their own clocks. If their uptime confirms that, the
+  // cluster's list is newer than ours, and the wait ends.
   std::vector<HostId> earlier_;
   size_t not_back_ = 0;
   size_t missed_ = 0;

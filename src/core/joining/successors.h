@@ -18,16 +18,17 @@ inline bool IsSuccessor(const wire::Attributes& heir, bool is_new_host,
   return heir.name == former.name || (is_new_host && heir.address == former.address);
 }
 
-// Marks a failed member as left when the table has a successor for it (FORMER.md, "Replaced
-// hosts").
+// Marks a failed member as left when another host has taken over its name or address, so that
+// replaced hosts do not stay listed as failed (FORMER.md, "Replaced hosts"). The node must report
+// table changes, and call Run() at next().
 class Successors : public Part {
  public:
-  // `is_new_host`: this node remembers no members from an earlier run.
+  // `is_new_host` is true if this node has no saved members from a previous process.
   Successors(Turn* turn, const View& view, Claims* claims, bool is_new_host)
       : Part(turn), view_(view), claims_(*claims), is_new_host_(is_new_host) {}
 
   void OnChange(const Change& change, bool was_unknown);
-  // The address of this node has changed.
+  // Call this when the address of this node has changed.
   void OnMove() { is_new_host_ = is_new_host_ && view_.table().size() == 1; }
 
   TimePoint next() const { return look_at_; }
@@ -40,8 +41,8 @@ class Successors : public Part {
   const View& view_;
   Claims& claims_;
   bool is_new_host_;
-  std::vector<HostId> changed_;  // since the last look
-  std::set<HostId> unknown_;     // those of them that were added to a complete list
+  std::vector<HostId> changed_;  // changed members that Run() has yet to examine
+  std::set<HostId> unknown_;     // those in `changed_` that were new to a synchronized list
   TimePoint look_at_ = TimePoint::Never();
 };
 

@@ -11,26 +11,27 @@ namespace muster::core {
 
 struct MemberView;
 
-// Finds the members of a dense vector by name (Key: std::string_view) or by address (Key:
-// Address). The first searches walk the vector. Then the positions are sorted by key and id, and
-// stay sorted: four bytes a member. So a node that seldom searches, as in a simulator, needs no
-// memory. It is no hash table, because other hosts choose the keys, and many can be equal. Pass the
-// same vector to all calls. Not thread-safe.
+// A lazy index of members by name (Key is std::string_view) or by address (Key is Address). The
+// first searches scan the vector. Later ones use positions sorted by key and id, at four bytes per
+// member, so a node that seldom searches needs no memory. A hash table would not do, because other
+// hosts choose the keys and many can be equal. Pass the same vector to all calls. The class is not
+// thread-safe.
 template <typename Key>
 class MemberOrder {
  public:
-  // Sorting costs about as much as these walks.
+  // The index is built after this many linear scans, which cost about as much as sorting.
   static constexpr uint32_t kWalksMax = 16;
-  // A vector that grows to this size is sorted, because later that would stall the host.
+  // The index is also built at this size, because sorting a larger vector would stall the node.
   static constexpr size_t kUnsortedMax = 16'384;
 
-  // The positions of the members with this key, ascending; also of tombstones.
+  // Returns the positions of all members with this key, including tombstones, in ascending order.
   std::vector<uint32_t> Find(const Key& key, const std::vector<MemberView>& members);
-  // The position of the live one with the lowest id; -1 if there is none.
+  // Returns the position of the live member with this key and the lowest id, or -1 if there is
+  // none.
   int64_t FindFirst(const Key& key, const std::vector<MemberView>& members);
 
-  // Call Erase before a member changes its key, goes or moves, and Insert afterwards. Both ignore
-  // members without a name.
+  // Call Erase() before a member is removed, moved or given a new key, and Insert() once it is in
+  // place. Both ignore members without a name.
   void Erase(size_t position, const std::vector<MemberView>& members);
   void Insert(size_t position, const std::vector<MemberView>& members);
 
@@ -42,7 +43,7 @@ class MemberOrder {
  private:
   Key KeyOf(const MemberView& member);
   bool IsBefore(const MemberView& a, const MemberView& b);
-  // Counts a search, and sorts when that is due. False: this search must walk.
+  // Counts a search, and builds the index when it is due. Returns false if this search must scan.
   bool Prepare(const std::vector<MemberView>& members);
   std::vector<uint32_t>::iterator Begin(const Key& key, const std::vector<MemberView>& members);
   std::vector<uint32_t>::iterator PlaceOf(size_t position, const std::vector<MemberView>& members);

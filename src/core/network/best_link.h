@@ -9,40 +9,42 @@
 
 namespace muster::core {
 
-// Finds out whether this host has a good link to anybody, and whether it is sick (README.md, "A
-// good link"). Lost probes do not tell, because their targets may be dead. So while it is in doubt,
-// it pings a member that has just answered.
+// Determines whether this host has a good link to any member, and whether it is unstable
+// (README.md, "A good link"). Lost probes prove nothing, because their targets may be dead. So
+// after losses, it sends a series of pings to a member that has just responded. The owner must
+// report responses and outages, and call Run() at next().
 class BestLink : public Part {
  public:
-  // A second spell without a good link counts if it begins this soon after the first. That covers a
-  // fault that is 20 s on and 20 s off, at any tolerance up to 20 s.
+  // An outage counts as flapping if it begins this soon after the previous one. That covers a fault
+  // that is 20 s on and 20 s off, at any tolerance up to 20 s.
   static constexpr Duration kRelapseWithin = Duration::Seconds(90);
 
   BestLink(Turn* turn, const View& view, Probes* probes)
       : Part(turn), view_(view), probes_(*probes) {}
 
-  // Since when the host has always had a good link. Never: it has none.
+  // Returns since when the host has continuously had a good link, or Never() if it has none.
   TimePoint good_since() const { return good_since_; }
   bool is_lossy() const { return good_since_.is_never() && broken_rows_ >= kBrokenRows; }
-  // A sickness counts for a tolerance after its end, because that is how old a verdict is.
+  // Returns whether the host is unstable. This stays true for one `tolerance` after recovery,
+  // because failure declarations lag by that long.
   bool IsSick() const;
-  // Whether a spell that began at this time would be a second one.
+  // Returns whether an outage that began at this time would count as flapping.
   bool IsRelapse(TimePoint began) const;
-  // The member whose link is good, while that is being tested. Otherwise null.
+  // Returns the member under test if its link has proved good, and null otherwise.
   const MemberView* good_peer() const {
     return is_testing() && answers_ >= kGoodAnswers ? view_.FindOther(peer_) : nullptr;
   }
   bool uses_tcp() const { return uses_tcp_; }
-  // So long it may take to find a good link.
+  // Returns the time allowed for finding a good link.
   Duration patience() const;
 
-  // Probes are lost. It tests a link for a while.
+  // Enables link testing for a while. Call it when probes are being lost.
   void Doubt();
-  // A member has answered on our own path.
+  // Records a response that came directly from `peer`, which may start a test of that link.
   void OnEcho(const HostId& peer, bool is_over_tcp);
-  // The end of a probe that this class has sent.
+  // Records the result of a probe that this class has sent.
   void OnResult(const Flight& flight, bool is_answered);
-  // Nothing has come back since then, or the host has stood still.
+  // Records that no response has arrived since `began`, or that the process was stalled.
   void OnOutage(TimePoint began, bool is_stall);
   bool is_out() const { return is_out_; }
 
@@ -50,9 +52,10 @@ class BestLink : public Part {
   void Run();
 
  private:
-  // A good link answers so many pings in a row. A host that loses 70 % of its packets has none.
+  // A link is good after this many consecutive responses. A host with 70% packet loss has none.
   static constexpr int kGoodAnswers = 6;
-  // Fewer rows can also break because their members have died, or because a cut begins.
+  // This many failed ping series indicate packet loss. Fewer can also result from crashed peers or
+  // the start of a partition.
   static constexpr int kBrokenRows = 3;
 
   bool is_testing() const { return !ping_at_.is_never(); }
@@ -64,7 +67,7 @@ class BestLink : public Part {
 
   const View& view_;
   Probes& probes_;
-  // The row of pings that is under way.
+  // The current series of pings.
   HostId peer_;
   bool uses_tcp_ = false;
   TimePoint row_began_;
@@ -72,17 +75,18 @@ class BestLink : public Part {
   TimePoint ping_at_ = TimePoint::Never();
 
   TimePoint doubt_until_;
-  TimePoint sure_at_;  // the last good row, or the start of the doubt
-  // Since then. The losses of a single link may be those of its other end.
+  TimePoint sure_at_;  // when a link last proved good, or testing began
+  // These describe the failed series since `sure_at_`. Changes of peer are counted because the
+  // losses on a single link may be the peer's fault.
   int broken_rows_ = 0;
-  HostId broken_peer_;       // not of the first row, which a cut breaks, too
-  int changes_of_peer_ = 0;  // among those
+  HostId broken_peer_;  // ignores the first series, which a partition also interrupts
+  int changes_of_peer_ = 0;
   TimePoint good_since_ = turn_.now;
   bool has_had_spell_ = false;
   bool is_out_ = false;
-  HostId answerer_;  // the last one since a spell or an outage began
+  HostId answerer_;  // the last member to respond since the latest outage began
   bool have_several_answered_ = false;
-  bool is_sick_ = false;  // in the last spell
+  bool is_sick_ = false;  // the latest outage showed this host to be unstable
 };
 
 }  // namespace muster::core

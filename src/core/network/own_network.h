@@ -17,20 +17,22 @@
 
 namespace muster::core {
 
-// Answers "is the fault mine?" for all other parts. It sees how each probe ends, and sends probes
-// of its own while it is in doubt.
+// Assesses the local host's connectivity, so that other components do not blame peers for a local
+// fault. It sends its own probes when the evidence is unclear. Callers must report every incoming
+// message and probe result, and call Run() at next().
 class OwnNetwork : public Part {
  public:
   // The worst local health (Lifeguard, section IV.A: S = 8).
   static constexpr int kHealthMax = 8;
-  // With this local health or worse, a member may take its own losses for those of others.
+  // At this local health score or above, a member may mistake its own packet loss for that of
+  // others.
   static constexpr int kUnwell = 4;
   // Two round trips show that our path works if they begin this far apart.
   static constexpr Duration kTripsApart = Duration::Millis(500);
 
   OwnNetwork(Turn* turn, View* view, Probes* probes);
 
-  // ---- Answers: ../README.md lists their uses, and Hearing defines those that it provides ----
+  // ---- State: ../README.md lists the uses, and hearing.h documents the forwarded methods ----
   bool is_isolated() const { return hearing_.is_isolated(); }
   TimePoint isolated_since() const { return hearing_.isolated_since(); }
   bool is_deaf() const { return hearing_.is_deaf(); }
@@ -43,57 +45,60 @@ class OwnNetwork : public Part {
   bool IsMissed(const MemberView& member) const { return hearing_.IsMissed(member); }
   bool is_awaiting() const { return hearing_.is_awaiting(); }
   bool awaits_first_sign() const { return hearing_.awaits_first_sign(); }
-  // Responses arrive, but no link is good. False during a complete outage.
+  // Returns whether responses arrive although no link is good. It is false during a total outage.
   bool IsLossy() const;
-  // What this host says of itself: bits of wire::Note. They stay during an outage.
+  // Returns the wire::Note bits that this host announces. An outage does not clear them.
   uint32_t notes() const { return links_.notes(); }
-  // It loses packets, or has twice had no good link to anybody. Only then may it be kept out.
+  // Returns whether this host is unstable: it loses packets, or has twice had no good link. Only an
+  // unstable host may be put on probation.
   bool IsSick() const { return best_.IsSick(); }
-  // Others have barred it for this reason. False if it may be sick and not know it yet. Then it
-  // finds out, beginning with the member that it has heard.
+  // Returns whether this host is known to be stable, although peers have put it on probation for
+  // `reason`. If that is uncertain, it returns false and probes the member `heard` to find out.
   bool ConfirmWell(wire::Reason reason, const HostId& heard);
-  // Since when it has always had a good link. Never: it has none.
+  // Returns since when this host has continuously had a good link, or Never() if it has none.
   TimePoint good_since() const { return best_.good_since(); }
-  // The evidence gate: whether our own path has worked since then, and still did lately.
+  // Returns whether two round trips after `since`, one of them recent, show that our network works.
+  // A failure declaration needs this evidence to be confirmed.
   bool HasWorkedSince(TimePoint since) const;
-  // Whether a probe without an answer proves nothing.
+  // Returns whether an unanswered probe is void, because this host was late or may be isolated.
   bool IsVoid(const Flight& flight) const;
-  // Whether nothing has come back since a void probe. Then relays and streams would not help.
+  // Returns whether relays and TCP are not worth trying, because no response has arrived since the
+  // last void probe.
   bool IsPointless() const { return void_at_answers_ == answers_ && MayBeCutOff(); }
-  // A member with a good link, while many probes are lost. Random relays may all be dead then.
+  // Returns a member with a tested link, or null. It is the preferred relay while many probes are
+  // lost, because random relays may all be dead.
   const MemberView* good_peer() const { return best_.good_peer(); }
 
-  // ---- What comes in ----
-  // True if the message is a sign of life of a live member. A mute host needs an answer for that.
+  // ---- Incoming messages ----
   bool OnPacket(const Source& source, bool is_answer);
   bool OnFrame(const HostId& sender);
   void OnWelcome() { hearing_.OnWelcome(); }
   void SetAwaiting(bool is_awaiting) { hearing_.SetAwaiting(is_awaiting); }
 
   // ---- Our probes ----
-  // Call it before the probe leaves.
+  // Call this before the probe is sent.
   void OnProbe(const MemberView& target, Flight* flight);
-  // A probe has brought something back from this member: its target, or a relay.
+  // Records a response from `peer`, which is the target or a relay of a probe.
   void OnEcho(const HostId& peer, bool is_over_tcp);
   void OnAnswer(const Flight& flight, AnswerPath path);
   // A member has answered a ping that we relayed.
   void OnRelayedAnswer(const HostId& id) { hearing_.NoteAnswer(id); }
-  // A host has refused a connection. Zero: not that of a member.
+  // Records a refused connection. `id` is zero if the address is not that of a member.
   void OnRefusal(const HostId& id, const Address& address);
   void OnLinkSilent(const Flight& flight) { best_.OnResult(flight, false); }
   void OnVoid(const Flight& flight);
-  // Many of the last probes were lost.
+  // Call this when many recent probes were lost.
   void OnLosses() { best_.Doubt(); }
-  // Late probes, silent relays, refutations and a late host are reasons to doubt ourselves. Each
-  // answered probe takes one back.
+  // Adds to the local health score. Late probes, unresponsive relays, refutations and local delays
+  // raise it, and each successful probe lowers it by one.
   void AddDoubts(int count);
-  // How far this member must doubt itself; 0 is well.
+  // Returns Lifeguard's local health score, from 0 (healthy) to kHealthMax.
   int health() const { return view_.table().self().health; }
 
-  // ---- Told by the node ----
+  // ---- Notifications from the node ----
   void OnStall(Duration stall);
   void OnChange(const Change& change);
-  // Members have come or gone without a claim.
+  // Call this when members were added or removed without a membership update.
   void OnTable() { hearing_.OnChange(); }
   void Forget(const HostId& id) { hearing_.Forget(id); }
 
@@ -113,9 +118,10 @@ class OwnNetwork : public Part {
   Hearing hearing_;
   BestLink best_;
   Links links_;
-  uint64_t answers_ = 0;                   // echoes and refusals
-  uint64_t void_at_answers_ = UINT64_MAX;  // at the last void probe
-  // When our last round trips began. Only the first is kTripsApart before the last.
+  uint64_t answers_ = 0;                   // counts responses and refused connections
+  uint64_t void_at_answers_ = UINT64_MAX;  // `answers_` at the last void probe
+  // The sorted start times of recent round trips. Only the first can be kTripsApart or more before
+  // the last.
   std::vector<TimePoint> trips_;
   TimePoint last_trip_done_;
 };

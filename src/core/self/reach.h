@@ -8,27 +8,29 @@
 
 namespace muster::core {
 
-// Knows whether others reach this member. While no probe arrives, they hear no new incarnation of
-// it, because they would take that for an answer (README.md, "Reach").
+// Tracks whether peers can reach this member. While no probe arrives, its new incarnations are
+// withheld, because they would refute a correct suspicion (README.md, "Reach"). The node must call
+// BeginCall() before it processes each input.
 class Reach : public Part {
  public:
-  // One probe is due in each period.
+  // The member counts as unreachable after this many periods without an incoming probe.
   static constexpr int64_t kPeriods = 2;
 
   Reach(Turn* turn, View* view, Gossip* gossip)
       : Part(turn), view_(*view), gossip_(*gossip), reached_at_(turn->now) {}
 
   void BeginCall();
-  // A probe has arrived, or a door has admitted us.
+  // Call this when a probe has arrived, or a peer has accepted our join.
   void OnReached();
-  // A door did not reach our address. Our connection came from `seen_as`.
+  // Records that a peer rejected our join because it could not reach our advertised address. It saw
+  // our connection come from `seen_as`.
   void OnRefusal(const Address& seen_as);
-  // Whether to ask the member that we have just heard to test our address, at its door.
-  // `is_misheld`: it is wrong about us.
+  // Returns whether to send a join request to the peer whose message just arrived, so that it tests
+  // our address. This is rate-limited. `is_misheld` means that its record of us is wrong.
   bool TakeKnock(bool is_misheld);
 
   bool is_reached() const { return view_.withheld_at() == nullptr; }
-  // Unset: no door has refused us since we were last reached.
+  // Returns `seen_as` of the last rejection, or an unset address if we have been reached since.
   const Address& refused_as() const { return refused_as_; }
 
  private:
