@@ -14,26 +14,26 @@
 namespace muster::sim {
 
 struct BurstCounts {
-  uint64_t taken = 0;     // events
-  uint64_t refusals = 0;  // batches that found no room for all their events
+  uint64_t taken = 0;     // accepted events
+  uint64_t refusals = 0;  // batches that flow control rejected fully or in part
 };
 
-// Plays users who send many events in order, as fast as their agents take them. A user sends one
-// batch after the other. Refused events are offered again and again, as by an agent that waits for
-// room.
+// Simulates clients that send many events in order, batch by batch, as fast as their agents accept
+// them. Events that flow control rejects are retried, as in a real agent. The simulator must pass
+// each kOffer event to HandleOffer().
 class Bursts {
  public:
   static constexpr size_t kBatchMax = 1'000;  // as in the API
   static constexpr Duration kRetryEvery = Duration::Millis(2);
 
-  // `disk_time`: how long the user waits for the answer to a batch.
+  // `disk_time` is how long a client waits for the response to a batch.
   Bursts(World* world, UserEvents* events, Duration disk_time)
       : world_(*world), events_(*events), disk_time_(disk_time) {}
 
-  // The host must have no unsent events. The burst ends early if the process ends, or if it refuses
-  // an event for another reason than lack of room.
+  // Starts a burst on a host, which must have no unsent events. The burst ends early if the process
+  // stops, or rejects an event for a reason other than flow control.
   void Send(int host, std::vector<core::events::Draft> drafts);
-  // 0 when the burst has ended.
+  // Returns the number of events left in the host's burst, or 0 if it has ended.
   size_t unsent(int host) const;
   const BurstCounts& counts() const { return counts_; }
 
@@ -41,7 +41,7 @@ class Bursts {
 
  private:
   struct Burst {
-    uint32_t run = 0;  // of the process
+    uint32_t run = 0;  // SimHost::run() when the burst began
     std::vector<core::events::Draft> drafts;
     size_t taken = 0;
   };

@@ -29,21 +29,23 @@ struct QueryCounts {
   }
 };
 
-// The rules on queries. It numbers the queries of all hosts from 0. All their texts follow from
-// that number, so it compares them byte for byte and stores none. It gets plain observations.
+// Checks the invariants of queries in a simulation, and reports violations to Checkers. Queries are
+// numbered from 0 across all hosts. Callers must generate all content with Name(), Payload() and
+// Answer(), so that it can be verified byte for byte without being stored.
 class QueryChecker {
  public:
-  // A member at the moment of its result.
+  // The state of a queried member when its result is reported. The first three fields come from the
+  // querying member's table.
   struct Standing {
-    bool is_up = true;  // this and the next two: in the table of the asking member
+    bool is_up = true;
     wire::Level level = wire::kOwnLevel;
     uint64_t boot = 0;
-    uint64_t true_boot = 0;  // of its latest process
+    uint64_t true_boot = 0;  // the actual start time of the member's latest process
   };
   struct Member {
     uint64_t boot = 0;  // in the table of the asking member, when the query began
     bool has_taken = false;
-    std::optional<QueryStatus> said = {};  // its answer, with `bytes`
+    std::optional<QueryStatus> said = {};  // the status of the response that the member sent
     size_t bytes = 0;
     std::optional<QueryStatus> result = {};
   };
@@ -53,7 +55,7 @@ class QueryChecker {
     size_t payload_bytes = 0;
     std::map<HostId, Member> members = {};
     size_t results = 0;
-    size_t long_bytes = 0;  // of the long answers that members have given
+    size_t long_bytes = 0;  // total size of the fragmented responses that were sent
     bool is_over = false;
   };
 
@@ -70,22 +72,23 @@ class QueryChecker {
   // ---- The asking host; `local` is the time by its clock ----
   int ObserveBegin(Query query);  // returns its number
   void ObserveCancel(int number) { At(number).is_over = true; }
-  // `number` can be -1 in these two: the host has begun no query with the id in the report.
+  // In these two methods, `number` is -1 if the report matches no open query of the host.
   void ObserveResult(TimePoint at, TimePoint local, int number, const core::QueryReport& report,
                      const Standing& standing);
   void ObserveEnd(TimePoint at, int number);
-  // The next deadline of its node, after any call while the query is open.
+  // Checks that the node's next timer fires by the end of the query. Call it after every call into
+  // the node while the query is open.
   void ObserveDeadline(TimePoint at, TimePoint local, int number, TimePoint next);
 
   // ---- A host that is asked ----
-  // Returns the number of the query; -1 if this member has no reason to answer.
+  // Records that a member accepted a query. Returns its number, or -1 after reporting a violation.
   int ObserveTake(TimePoint at, const HostId& member, wire::Level level,
                   const core::QueryReport& report);
   void ObserveAnswer(int number, const HostId& member, const core::QueryResult& answer);
 
  private:
   Query& At(int number) { return queries_.at(static_cast<size_t>(number)); }
-  // False, with a violation, if no such query is open.
+  // Returns whether the query is open, and reports a violation if it is not.
   bool IsOpen(TimePoint at, int number);
   void Report(TimePoint at, Rule rule, int number, const HostId& member, std::string_view what);
 

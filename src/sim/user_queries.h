@@ -17,23 +17,25 @@
 
 namespace muster::sim {
 
-// What a host does with a query that it has taken.
+// Describes how a simulated host responds to a query.
 struct Conduct {
   QueryStatus status = QueryStatus::kAnswered;  // or kFailed, or kNoHandler
-  size_t bytes = 0;                             // of the answer
+  size_t bytes = 0;                             // the size of the response
   Duration delay = {};
-  bool is_mute = false;  // it never answers
+  bool is_mute = false;  // if true, the host never responds
 };
 
 struct QueryOrder {
-  std::vector<int> hosts = {};  // empty: all that are up for the asking host, itself too
+  std::vector<int> hosts = {};  // the targets; empty means all live members, including the sender
   size_t payload_bytes = 0;
   Duration timeout = Duration::Seconds(5);
   std::function<Conduct(int host)> conduct = [](int) { return Conduct(); };
 };
 
-// The hosts' side of queries: asks, and answers. Shows QueryChecker all that the nodes report.
-// Queries are named by their numbers there. From the first query on, hosts also answer questions.
+// Simulates the applications that send and respond to queries, and passes all reports to
+// QueryChecker, whose numbers identify the queries. After the first Ask(), hosts also respond to
+// internal requests (core::AskReport). The simulator must pass each kAnswer event to
+// HandleAnswer().
 class UserQueries {
  public:
   UserQueries(World* world, Processes* processes, Checkers* checkers)
@@ -44,9 +46,9 @@ class UserQueries {
   // Does nothing if the query is over, or its process has ended.
   void Cancel(int query);
 
-  // It has ended, or was cancelled.
+  // Returns whether the query has ended or was cancelled.
   bool is_over(int query) const { return checker_.query(query).is_over; }
-  // What has become of it at a host that was asked.
+  // Returns the state of the query at `host`, which must be one of its targets.
   const QueryChecker::Member& at(int query, int host) const {
     return checker_.query(query).members.at(world_.hosts[host].disk().id);
   }
@@ -56,35 +58,35 @@ class UserQueries {
   void HandleAnswer(const SimEvent& event);
 
  private:
-  // A paused host answers this long after it goes on, at the latest.
+  // A paused host responds at most this long after it resumes.
   static constexpr Duration kRetryEvery = Duration::Millis(10);
   static constexpr int kQuestion = -1;
 
   struct Asked {
     int host = 0;
     uint32_t run = 0;
-    uint64_t id = 0;  // in its node
+    uint64_t id = 0;  // QueryReport::id on the querying node
     std::function<Conduct(int host)> conduct;
     QueryCounts counts = {};
   };
   struct Taken {
-    int query = 0;    // or kQuestion
-    uint64_t id = 0;  // in the node that has taken it
+    int query = 0;    // the query number, or kQuestion for an internal request
+    uint64_t id = 0;  // the id on the responding node
     Conduct conduct = {};
   };
 
   void Read(int host, const core::Effects& effects);
   void OnQuery(int host, const core::QueryReport& report);
   void OnResult(int host, const core::QueryReport& report);
-  int FindOpen(int host, uint64_t id);  // -1: none
-  uint32_t Keep(const Taken& taken);    // returns its index
+  int FindOpen(int host, uint64_t id);  // returns the query number, or -1
+  uint32_t Keep(const Taken& taken);    // returns the new index in `taken_`
   void AnswerAfter(Duration wait, int host, uint32_t taken);
 
   World& world_;
   Processes& processes_;
   QueryChecker checker_;
-  std::vector<Asked> asked_;              // by number
-  std::map<int, std::vector<int>> open_;  // numbers, by host
+  std::vector<Asked> asked_;              // indexed by query number
+  std::map<int, std::vector<int>> open_;  // the open queries of each host
   std::vector<Taken> taken_;
   QueryCounts counts_;
 };

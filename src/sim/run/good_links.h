@@ -9,16 +9,17 @@
 
 namespace muster::sim {
 
-// Knows the faults of a run, and so whether a report of a failure is false: the link between the
-// two members has been good for 2 T + 2 s. A link is good while neither member has a fault, and
-// nothing between them is cut. This is the property "neighbour" of tests/referee.
+// Tracks the injected faults of a simulation in order to recognize false positives. A failure
+// report is false if the link between the two members has been good for twice the tolerance plus 2
+// s. A link is good while neither member has a fault and no partition separates them. This is the
+// property "neighbour" of tests/referee. The caller must record all actions in time order.
 class GoodLinks {
  public:
   GoodLinks(size_t members, const core::Options& options);
 
-  // The action happens to this member.
+  // Records an action that is applied to `member`.
   void Note(TimePoint now, const Action& action, int member);
-  // Takes cuts and their end, and ignores other actions.
+  // Records the start or end of a partition, and ignores other actions.
   void NoteNetwork(TimePoint now, const Action& action);
 
   bool IsFalseFailure(TimePoint now, int observer, int subject) const;
@@ -26,14 +27,15 @@ class GoodLinks {
  private:
   enum class Fault { kStopped, kPaused, kBlocked, kShortOfCpu, kLossy };
   struct Member {
-    unsigned faults = 0;  // a bit for each
+    unsigned faults = 0;  // one bit for each active Fault
     TimePoint good_since;
-    int spells = 0;  // troubles of its own that add up
+    int spells = 0;  // recent fault episodes, which extend the permitted probation
     TimePoint troubled_at;
   };
   struct Break {
     std::vector<bool> from, to;
-    bool hits_from = false, hits_to = false;  // that side lacks half of the others
+    // Whether that side of the partition has lost at least half of its peers.
+    bool hits_from = false, hits_to = false;
     TimePoint healed_at = TimePoint::Never();
 
     bool Hits(size_t member) const {
@@ -46,7 +48,7 @@ class GoodLinks {
   void Cut(TimePoint now, const std::vector<int>& from, const std::vector<int>& to);
   void HealAll(TimePoint now);
 
-  const Duration in_flight_;  // a verdict that was true may be on its way
+  const Duration in_flight_;  // how long a once correct failure declaration may still arrive
   const Duration probation_;
   std::vector<Member> members_;
   std::vector<Break> breaks_;

@@ -14,18 +14,19 @@
 
 namespace muster::sim {
 
-// Faults of hosts that have happened. NetworkCounts has those of the network.
+// Counts the effects of injected host faults. NetworkCounts does the same for network faults.
 struct HostFaultCounts {
   uint64_t held_inputs = 0;        // input that waited for a process that did not read
   uint64_t dropped_full = 0;       // datagrams lost because the buffer was full
   uint64_t blocked_sends = 0;      // held back by HostFaults::Block
-  uint64_t blocked_deadlines = 0;  // served by a blocked process
-  uint64_t late_deadlines = 0;     // served late, by SetLateness or for lack of CPU
+  uint64_t blocked_deadlines = 0;  // timers that fired in a blocked process
+  uint64_t late_deadlines = 0;     // timers delayed by SetLateness or by lack of CPU
   uint64_t cpu_slices = 0;         // slices of hosts that share their CPU
   uint64_t clock_changes = 0;      // skews, jumps and steps
 };
 
-// All that the processes of one simulation live in. Its parts refer to each other: never copy it.
+// The environment of all processes in one simulation: time, network and hosts. Never copy or move
+// it, because its fields point to each other.
 struct World {
   World(const NetworkConfig& config, Duration disk_time, const Rng& network_rng, const Rng& id_rng)
       : network(config, network_rng), hosts(id_rng), reports(&timeline, disk_time) {}
