@@ -4,30 +4,30 @@
 
 #include "src/wire/message.h"
 
-// A member's *level* is the newest format that it reads. It follows from the member's version, so
-// it takes no bytes. proto/README.md says which changes need a level.
+// A member's protocol *level* is the newest wire format that it can read. It is derived from the
+// member's version, and is not transmitted. proto/README.md says which changes need a new level.
 
 namespace muster::wire {
 
 enum class Level : uint8_t {
   kFirst = 1,    // drops a packet with an unknown reason or note
-  kSecond = 2,   // says which run a sealed packet is for; opens nonces that vary
-  kThird = 3,    // makes a member's new set of services from the old set and a change
-  kFourth = 4,   // knows services with an address of their own, bundles of events, and queries
-  kFifth = 5,    // compares marks as a tree, and needs no removal for the services of a dead member
+  kSecond = 2,   // labels encrypted packets with the receiving process; accepts varying nonces
+  kThird = 3,    // applies patches to a member's set of services
+  kFourth = 4,   // supports per-service addresses, event bundles and queries
+  kFifth = 5,    // compares version vectors as a tree; expires the services of dead members
   kSixth = 6,    // keeps removals of retained values, and says whether its set is complete
   kSeventh = 7,  // reads which service instances stay listed while they are down
 };
-// The level of this version. Later versions count as this, too.
+// The level of this version. LevelOf() also returns it for all later versions.
 inline constexpr Level kOwnLevel = Level::kSeventh;
 
-// Unknown attributes have the lowest level.
+// Returns a member's level, or the lowest level if its attributes are not known yet.
 Level LevelOf(const Attributes& attributes);
 
 // The lowest level that can read a record with this reason and these notes.
 Level LevelToRead(Reason reason, uint32_t notes);
 
-// `update` without what a member of this level cannot read.
+// Returns `update` without the parts that a member of this level cannot read.
 Update ForLevel(Update update, Level level);
 
 }  // namespace muster::wire
