@@ -11,7 +11,8 @@
 
 namespace muster::agent {
 
-// What the files of a running agent contain now, for a reload and for `muster doctor`.
+// The current contents of a running agent's configuration files, which a reload and `muster doctor`
+// compare with the settings in use.
 struct CurrentFiles {
   absl::StatusOr<api::HttpAccess> access;
   size_t access_hash = 0;
@@ -23,11 +24,11 @@ struct CurrentFiles {
   bool datastore_needs_restart = false;
 };
 
-// `datastore` is the one that the agent started with. Waits for the disk.
+// Reads the files again. `datastore` is the one that the agent started with. Blocks on disk I/O.
 CurrentFiles ReadCurrentFiles(const Config& config, const Settings& running,
                               const store::DatastoreUrl& datastore);
 
-// Changes with the contents of the token and certificate files. Waits for the disk.
+// Hashes the token and certificate files, to detect changes. Blocks on disk I/O.
 size_t HashAccessFiles(const HttpSettings& http);
 
 // The names of the changed settings that a reload would apply.

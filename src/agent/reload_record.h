@@ -15,9 +15,11 @@ namespace muster::agent {
 // successful restart begins with a new record.
 class ReloadRecord {
  public:
-  // Of the config file, tokens, certificate and datastore-file. The key file has its own check.
+  // Records the result of reloading the config file, tokens, certificate and datastore-file. The
+  // key file has its own check.
   void NoteReload(const absl::Status& result);
-  // Call this first, and only if the config file was valid.
+  // Records the settings that need a restart. Call it before NoteReload(), and only if the config
+  // file was valid.
   void NotePending(std::vector<std::string> settings) { pending_ = std::move(settings); }
   void NoteRestart(const absl::Status& result) { restart_error_ = Error::Of(result); }
 
@@ -25,15 +27,16 @@ class ReloadRecord {
     return {!reload_error_.ok(), !restart_error_.ok(), pending_.size()};
   }
 
-  // What a new look at the files has found.
+  // The result of checking the files as they are now.
   struct Present {
     Error reload;   // why a reload would fail now
-    Error restart;  // why a restart would; only checked after a rejected one
+    Error restart;  // why a restart would fail; checked only after a rejected restart
     Error secrets;  // why the key file or the datastore-file is unusable
     std::vector<std::string> needs_reload;
-    std::optional<std::vector<std::string>> needs_restart;  // unset: unknown
+    std::optional<std::vector<std::string>> needs_restart;  // nullopt if unknown
   };
-  // Nothing if the agent agrees with its files. An earlier failure whose cause has gone is a note.
+  // Returns the `config` check of `muster doctor`, or nullopt if there is nothing to report. An
+  // earlier failure whose cause has been fixed is reported as a note.
   std::optional<api::Dns::Check> Examine(const Present& present) const;
 
  private:

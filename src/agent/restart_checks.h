@@ -25,7 +25,7 @@ absl::Status CheckNewPaths(const Settings& wanted, const PathsInUse& running);
 // settings turn encryption off explicitly. Waits for the disk.
 absl::Status CheckKeepsEncryption(const member::KeySettings& wanted);
 
-// The ports that the agent has bound. 0: none.
+// The ports that the agent has bound. A listener that is disabled has port 0.
 struct PortsInUse {
   uint16_t gossip = 0;
   uint16_t dns = 0;
@@ -37,7 +37,7 @@ struct PortsInUse {
 absl::Status TryNewListeners(const Settings& wanted, const Settings& running,
                              const PortsInUse& ports);
 
-// 0 if `fd` is not an IP socket.
+// Returns the local port of `fd`, or 0 if it is not an IP socket.
 uint16_t PortOfSocket(int fd);
 
 }  // namespace muster::agent

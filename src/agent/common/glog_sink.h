@@ -6,10 +6,10 @@
 
 namespace muster::agent {
 
-// Passes the lines of the lower layers to glog.
+// Forwards log lines to glog on behalf of the lower layers, which must not depend on it.
 class GlogSink : public runtime::LogSink {
  public:
-  // From now on, for the whole process.
+  // Makes a GlogSink the log sink of the whole process.
   static void Install();
 
   bool Wants(runtime::LogLevel level) const override;

@@ -10,17 +10,18 @@
 
 namespace muster::agent {
 
-// The hosts that have a fresh row in the datastore, but are no members here. A row is *fresh* until
-// its host has missed two refreshes.
+// Tracks unjoined hosts: those that have a fresh datastore record but are not members. The
+// self-checks use them to detect that this agent is separated from its cluster. A record is fresh
+// until its host has missed two refreshes.
 class Outsiders {
  public:
   // `node` must outlive this object.
   explicit Outsiders(const core::Node* node) : node_(*node) {}
 
   void TakeScan(TimePoint now, const store::PresenceScan& scan);
-  // Some may have joined.
+  // Removes the hosts that have become members since the last scan.
   void DropMembers();
-  // Only the fields on rows are set.
+  // Summarizes the records that are still fresh at `now`. Sets only the datastore fields.
   standing::Sightings At(TimePoint now) const;
 
  private:

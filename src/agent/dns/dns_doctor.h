@@ -16,21 +16,23 @@
 
 namespace muster::agent {
 
+// The agent's settings and names, which DnsDoctor checks.
 struct DnsPatient {
   dns::Settings settings;
   std::string own_name;
   Address own_address;
-  std::vector<std::string> not_carried = {};  // as NameTable::NamesNotCarried
-  std::vector<std::string> merged = {};       // as NameTable::NamesMerged
+  std::vector<std::string> not_carried = {};  // from NameTable::InvalidDnsNames()
+  std::vector<std::string> merged = {};       // from NameTable::CollidingDnsNames()
 };
 
-// The checks of `muster doctor` for DNS: `dns`, `resolver` and `names`.
+// Runs the DNS checks of `muster doctor`: whether the agent responds (`dns`), whether the system's
+// resolver forwards to it (`resolver`), and whether all names are valid in DNS (`names`).
 class DnsDoctor {
  public:
-  // What it knows of the host. Tests make up their own.
+  // The doctor's access to the operating system, which tests replace.
   struct Host {
-    std::string root = {};  // in front of the paths of the resolvers' files
-    // As runtime::Resolver::Resolve. Null: getaddrinfo.
+    std::string root = {};  // a prefix for the paths of the resolver configuration files
+    // `look_up` works like runtime::Resolver::Resolve(). If it is null, getaddrinfo() is used.
     using Resolved = std::function<void(const std::vector<Address>&, const Error& error)>;
     std::function<void(const std::string& name, const Resolved& done)> look_up = nullptr;
     uint64_t patience_ms = 3000;
@@ -40,9 +42,9 @@ class DnsDoctor {
   DnsDoctor(uv_loop_t* loop, Host host);
   ~DnsDoctor();
 
-  // A call during an examination gets the result of that one.
+  // Runs the checks. If they are already running, `done` receives the result of that run.
   void Examine(DnsPatient patient, api::Dns::Examined done);
-  // No `done` runs any more. The loop must turn once more.
+  // Cancels all callbacks. The loop must run one more iteration to release the handles.
   void Close();
 
  private:

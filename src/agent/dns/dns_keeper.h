@@ -21,11 +21,11 @@
 
 namespace muster::agent {
 
-// The DNS server of an agent, and the table from which it answers. It causes no wake-up. After its
-// end, the loop must turn once more.
+// The agent's DNS service. It owns the server, and keeps its NameTable up to date without waking an
+// idle loop. After its destruction, the loop must run one more iteration to release the handles.
 class DnsKeeper : public api::Dns {
  public:
-  // All three must outlive it.
+  // These objects must outlive the DnsKeeper.
   struct Sources {
     const runtime::Driver* driver = nullptr;
     const api::Backend* backend = nullptr;
@@ -34,13 +34,13 @@ class DnsKeeper : public api::Dns {
   DnsKeeper(dns::Settings settings, Sources sources);
   ~DnsKeeper() override { Close(); }
 
-  // As dns::Server::Open.
+  // Fills the table and starts serving. See dns::Server::Open() for `taken_over`.
   absl::Status Start(dns::Server::Sockets taken_over);
-  // For the driver.
+  // Call this for every event of the driver.
   void OnEvent(const core::Event& event);
   void Close();
 
-  // For a restart.
+  // A restart uses these two methods to hand the sockets over to the new binary.
   dns::Server::Sockets sockets() const { return server_.sockets(); }
   void SetPaused(bool is_paused) { server_.SetPaused(is_paused); }
 
@@ -49,10 +49,11 @@ class DnsKeeper : public api::Dns {
   void Examine(Examined done) override;
 
  private:
-  // Reads what no event tells. Runs in each turn of the loop, so it is cheap unless that changed.
+  // Polls for changes that produce no event. It runs in every loop iteration, so it must be cheap.
   void Refresh();
   void RefreshStanding(bool has_changed);
-  // False: the member is of the last run, and users do not see it yet.
+  // Updates a member's entry. Returns false, and changes nothing, if the node knows the member but
+  // does not list it yet, as after a restart.
   bool Update(const HostId& id);
   void UpdateAll();
 
@@ -62,15 +63,15 @@ class DnsKeeper : public api::Dns {
   dns::Server server_;
   DnsDoctor doctor_;
   runtime::Handle<uv_prepare_t> each_turn_;
-  std::vector<HostId> awaited_;  // in the table, but not shown
-  uint64_t version_ = 0;         // of the members, at the last refresh
-  uint64_t reviewed_ms_ = 0;     // the loop's time
+  std::vector<HostId> awaited_;  // members from before the restart that are not listed yet
+  uint64_t version_ = 0;         // the version of the member list at the last refresh
+  uint64_t reviewed_ms_ = 0;     // the loop time of the last check of `awaited_`
   bool is_complete_ = false;
   bool is_doubtful_ = false;
 };
 
-// Whether this process could listen where `wanted` says. `running` is unset if DNS is off. A
-// restart asks first, because the next program would end with this error.
+// Checks that this process could listen at the `wanted` address. A restart calls this first,
+// because the new binary would exit otherwise. `running` is unset if DNS is off.
 absl::Status TryDnsAddress(uv_loop_t* loop, const dns::Settings& wanted, const Address& running);
 
 }  // namespace muster::agent

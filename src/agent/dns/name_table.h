@@ -17,27 +17,29 @@
 
 namespace muster::agent {
 
-// Services and members by their names in lower case. Changes keep it up to date, so a query reads
-// only the instances of one name, and allocates nothing. README.md has the rules. It is pure.
+// An index of services and members by lower-case name. It is updated incrementally, so that a DNS
+// query reads only the instances of one name and allocates nothing. It does no I/O: the caller must
+// report every change, and then call Settle(). README.md has the rules.
 class NameTable : public dns::Names {
  public:
-  // How far the agent trusts its lists.
+  // The freshness of the agent's member and service lists.
   struct Standing {
-    bool is_complete = false;  // it knows all services
-    std::string warning = {};  // why the lists may be wrong; empty: nothing speaks against them
+    bool is_complete = false;  // the service list is synchronized
+    std::string warning = {};  // why the lists may be stale; empty if they are current
   };
-  // A member that users see as failed, or one of the last run that is not back yet.
+  // A member's status. kAwaited means that it has not responded since this agent restarted.
   enum class Presence : uint8_t { kLive, kFailed, kAwaited };
 
-  // `was_member`: the servers of the last run stand in until the lists are complete.
+  // If `was_member` is true, the instances saved before the restart are served until the lists are
+  // synchronized.
   explicit NameTable(bool was_member) : has_list_(was_member) {}
 
   void SetMember(const HostId& id, const std::string& name, const Address& address,
                  Presence presence, std::string_view zone);
   void RemoveMember(const HostId& id);
-  // Where this host stands.
+  // Sets this host's address and zone, which `near` queries depend on.
   void SetSelf(const Address& address, std::string_view zone);
-  // The services of one member. Both sets are sorted.
+  // Applies a change of one member's services. Both sets must be sorted.
   void ChangeServices(const api::ServiceSet& before, const api::ServiceSet& after);
   void SetKept(const api::KeptServer& kept, bool is_listed);
   // Ends a group of changes that readers see as one.
@@ -48,9 +50,9 @@ class NameTable : public dns::Names {
   Found FindMember(std::string_view name) override;
 
   size_t failed_members() const { return failed_; }
-  // Sorted, such as "service a..b" or "member x".
+  // Returns the sorted names that are invalid in DNS, such as "service a..b" or "member x".
   std::vector<std::string> NamesNotCarried(std::string_view domain) const;
-  // Those that share one DNS name. Sorted, such as "services Web and web".
+  // Returns the sorted groups that share one DNS name, such as "services Web and web".
   std::vector<std::string> NamesMerged() const;
 
  private:
@@ -60,28 +62,29 @@ class NameTable : public dns::Names {
     Address address;
     std::string zone;
     Presence presence = Presence::kLive;
-    bool is_answered = false;   // under its plain name
-    bool is_sole = false;       // and no other member is
-    std::string spelling = {};  // the name in its own case
+    bool is_answered = false;   // a query for the name without the '~' suffix returns this member
+    bool is_sole = false;       // such a query returns only this member
+    std::string spelling = {};  // the name in its original case
   };
-  // An answer has the servers of the highest rank. Those that vanished in doubt rank between
-  // kUnusable and kDraining, in the order in which they vanished. An odd rank means that the
-  // server is up or kept, or was when it vanished.
+  // A response contains only the instances of the highest rank. Those that disappeared while the
+  // lists were possibly stale rank between kUnusable and kDraining, the most recent highest. An odd
+  // rank means that the instance is up or kept, or was when it disappeared.
   static constexpr uint64_t kUnusable = 0;
   static constexpr uint64_t kDraining = UINT64_MAX - 1;
   static constexpr uint64_t kUp = UINT64_MAX;
   struct Server {
     std::vector<std::string> tag_values;  // in lower case
     std::vector<std::string> plain_tags;  // the keys that have no value, in lower case
-    Address address;                      // of its member, unless that speaks for it
-    std::string zone;                     // of its member, in case that is unknown
+    Address address;                      // the last known address of its member
+    std::string zone;                     // the last known zone of its member
     api::ServiceStatus status = api::ServiceStatus::kDown;
-    bool is_shown = false;  // by `muster services`
+    bool is_shown = false;  // `muster services` lists it
     bool is_kept = false;
-    uint16_t weight = 0;  // 0: it has none
+    uint16_t weight = 0;  // 0 if no weight is set
     uint64_t rank = kUnusable;
   };
-  // Member, port, the service's own IP, and the name in its own case.
+  // Identifies an instance by member, port, the service's own IP, and the name in its original
+  // case.
   using Key = std::tuple<HostId, uint16_t, Address, std::string>;
   using Servers = std::map<Key, Server>;
   struct Candidate {
@@ -90,7 +93,7 @@ class NameTable : public dns::Names {
     const Server* server = nullptr;
   };
 
-  // A map from names, which also knows "web" as the end of "api.web".
+  // A map keyed by name that also indexes the suffixes, such as "web" for "api.web".
   template <typename Value>
   struct Index {
     Value& Add(const std::string& name);
@@ -112,7 +115,7 @@ class NameTable : public dns::Names {
   void Gather(const Servers& servers, std::string_view tag);
   void DropFarCandidates(dns::Reach reach);
   bool HasTagBelow(const Servers& servers, std::string_view tag) const;
-  // `doubt`: why these instances may be wrong, even if the agent does not warn.
+  // Builds the result from `found_`. A non-empty `doubt` marks it as stale and gives the reason.
   Found Conclude(std::string_view doubt) const;
   bool is_sure() const { return standing_.is_complete && standing_.warning.empty(); }
   uint64_t lowest_rank() const { return is_sure() ? kDraining : kUnusable + 1; }
@@ -126,9 +129,9 @@ class NameTable : public dns::Names {
   std::string own_zone_;
   dns::Reach::Family own_family_ = dns::Reach::Family::kV4;
   Standing standing_;
-  uint64_t group_ = 1;  // of changes
+  uint64_t group_ = 1;  // the number of the current group of changes
   size_t failed_ = 0;
-  bool has_list_;  // of this run or of the last one
+  bool has_list_;  // a service list has been synchronized, now or before the restart
 };
 
 }  // namespace muster::agent

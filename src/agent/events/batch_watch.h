@@ -15,18 +15,17 @@
 
 namespace muster::agent {
 
-// Knows up to which entry the backlog is stored, and limits how long the others wait for the disk.
-//
-// A batch can wait behind an fsync. After a quarter of the timeout, its entries and all later ones
-// are therefore copied to the pending file, which counts as stored. If neither write ends within
-// the timeout, the entries are late.
+// Tracks which backlog entries are stored, and limits how long the others wait for the disk. A
+// journal batch can be stuck behind an fsync. After a quarter of the timeout, its entries and all
+// later ones are therefore copied to the pending file, which counts as stored. If neither write
+// finishes within the timeout, `on_late` is called.
 class BatchWatch {
  public:
-  // A position in the entries of this run.
+  // A position in the sequence of entries that this process has added.
   struct Mark {
     Sequence place;
-    Sequence own;       // the sequence of the last own event up to there
-    size_t events = 0;  // up to there
+    Sequence own;       // the sequence of the last local event up to this position
+    size_t events = 0;  // the number of events up to this position
   };
   struct Hooks {
     std::function<void(const Mark& mark)> on_stored;
@@ -41,10 +40,10 @@ class BatchWatch {
   void Add(const store::JournalEntry& entry, bool is_own);
   void Check();
 
-  // Both return the mark for the matching call below. `may_copy` false: the journal fails, so the
-  // next start might not find a copy.
+  // Both return the mark to pass to the matching End method. Set `may_copy` to false while the
+  // journal is failing, because the next start might not find the copy.
   Mark BeginBatch(const store::PendingFile::Link& link, bool may_copy);
-  Mark BeginMove();  // of the journal; the pending file moves with it
+  Mark BeginMove();  // for archiving the journal, which also moves the pending file
   void EndBatch(const Mark& mark, bool is_written);
   void EndMove(const Mark& mark, bool is_written);
   // Returns false if no copy is being written. Otherwise `then` runs when that has ended.

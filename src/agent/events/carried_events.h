@@ -11,19 +11,19 @@
 
 namespace muster::agent {
 
-// The events that this host has sent under a new cluster name, before it had a peer. They are meant
-// for the new cluster, so they are sent again if the journal is archived.
+// Buffers the events that this host sends under a new cluster name before it has a peer. They are
+// meant for the new cluster, so they must be sent again if the journal is archived.
 class CarriedEvents {
  public:
   static constexpr size_t kBytesMax = size_t{8} << 20;
 
-  // Keeps the own events of these reports. Retained values are carried by member::EarlyValues.
+  // Buffers the events that `self` has sent. Retained values are left to member::PreSyncValues.
   void Collect(const std::vector<core::EventReport>& reports, const HostId& self);
   void Clear();
-  // Call it within a command of the driver. Returns the number of events that could not be sent.
+  // Resends the events, and returns how many could not be sent. Call it within Driver::Command().
   size_t SendAgain(core::events::Port* port);
 
-  // Local readers have had the events already, so they must not see the copies.
+  // Local readers have already received the events, so the resent copies are hidden from them.
   bool awaits_copies() const { return !copies_.empty(); }
   std::vector<core::EventReport> HideCopies(std::vector<core::EventReport> reports,
                                             const HostId& self);

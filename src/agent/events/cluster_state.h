@@ -17,18 +17,19 @@
 namespace muster::agent {
 
 std::string RestoreCommand(const std::string& cluster);
-// For the lists of ids in PendingChange.
+// Adds `id` to one of the sorted lists of PendingChange, unless it is already there.
 void InsertSorted(const HostId& id, std::vector<std::string>* ids);
 
 // Records which cluster the journal belongs to, and settles a change of the name at the start if no
 // other member is needed for that. ClusterBinding decides the other changes.
 class ClusterState {
  public:
-  // Carries out the orders of the last run. Call it before the journal is read. Blocks.
+  // Performs any restore or archiving that was requested before the restart. Construct this object
+  // before the journal is read. Blocks on disk I/O.
   ClusterState(member::Member* member, const FormerPeers& former_peers,
                const store::JournalLimits& limits);
 
-  // What the start has done to the journal, for users. It can be empty.
+  // Returns a message for users about what the constructor did to the journal, or an empty string.
   const std::string& news() const { return news_; }
   bool is_restored_by_order() const { return is_restore_ordered_ && note_.restore.empty(); }
   // Whether the operator's choice for the present name has yet to be carried out.
@@ -39,10 +40,10 @@ class ClusterState {
   // values from before the change. Blocks.
   bool Classify(const core::events::Start& start, bool lacks_past);
   void WithholdLocalEvents(core::events::Start* start) const;
-  // Whether this host has sent it under the present name. Only the sender can know that.
+  // Returns whether this host sent `event` under the current cluster name.
   bool IsOfPresentName(const UserEvent& event) const;
 
-  // These four change only the memory.
+  // These four methods do not write to disk; call SaveNote() or SaveLast() afterwards.
   PendingChange& note() { return note_; }
   LastChange& last() { return last_; }
   void NoteOutcome(bool is_archived);
@@ -51,10 +52,10 @@ class ClusterState {
   void SaveNote() const { note_file_.Save(NoteText()); }
   void SaveLast() const { last_file_.Save(LastText()); }
 
-  // The next start takes the journal of this cluster from the shelf. Empty: it does not.
+  // Makes the next start restore the archived journal of `cluster`. An empty name cancels that.
   void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
   void OrderChoice(DataChoice choice, member::FolderWriter::Done done);
-  // The operator accepts that the data stay in the archive.
+  // Marks the archive as reviewed, which ends the warning about it.
   void Acknowledge();
 
  private:
@@ -63,7 +64,7 @@ class ClusterState {
   void Restore();
   void ApplyChoice(const store::JournalLimits& limits);
   void NoteLastOld(const core::events::Start& start);
-  // The content of cluster.json. Unset: the file is not needed.
+  // Returns the contents of cluster.json, or nullopt if the file is not needed.
   std::optional<std::string> NoteText() const;
   std::string LastText() const { return model::DumpJson(model::ToJson(last_)); }
 
@@ -75,7 +76,7 @@ class ClusterState {
   const ClusterFile last_file_;
   PendingChange note_;
   LastChange last_;
-  bool is_restore_ordered_ = false;  // by the operator, for this start
+  bool is_restore_ordered_ = false;  // the operator requested a restore for this start
   std::string news_;
 };
 

@@ -20,15 +20,16 @@ class FormerPeers {
   // identity gets its peers back. Blocks.
   FormerPeers(member::Member* member, bool has_cluster_setting);
 
-  // The previous name. Empty: the host has reached a member since, or has that name again.
+  // Returns the previous cluster name. It is empty once the host has reached a member or has
+  // returned to that name.
   std::string cluster() const { return is_back_ ? "" : former_.cluster; }
-  // Of cluster().
+  // Returns the saved members of the previous cluster.
   const std::vector<wire::Update>& members() const { return members_; }
-  // For `muster force-leave`. False: it is not one of members().
+  // Removes a peer, for `muster force-leave`. Returns false if it is not in members().
   bool Forget(const HostId& id);
-  // The members have changed.
+  // Call this whenever the member list changes.
   void OnChange();
-  // Sets `lost_name` or `note`.
+  // Describes the name change for the self-checks. Sets only `lost_name` or `note`.
   standing::ClusterChange Describe() const;
 
  private:

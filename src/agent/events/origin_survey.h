@@ -16,26 +16,28 @@
 
 namespace muster::agent {
 
-// Collects the facts for ownership::Decide. It asks each running member once for its origin.
+// Collects the input of ownership::Decide(). It queries each running member for its origin, which
+// is the cluster that its stored data came from, and caches the replies.
 class OriginSurvey {
  public:
-  // Both outlive this object. `on_replies` runs after each round of questions.
+  // Both pointers must outlive this object. `on_replies` runs after each round of requests.
   OriginSurvey(member::Member* member, const PendingChange* change,
                std::function<void()> on_replies)
       : member_(*member), change_(*change), on_replies_(std::move(on_replies)) {}
 
   member::Origin origin() const;
-  // Whether an origin with this host, and with the same name, is that of this host.
+  // Returns whether `id` is one of the hosts that identify this host's previous cluster.
   bool IsSameOrigin(const HostId& id) const;
   ownership::Contact::Known KnownAs(const HostId& id) const;
-  // Unset: a round is under way. It begins one if a member has not been asked yet.
+  // Returns the replies, or nullopt while requests are outstanding. Sends a request to each member
+  // that has not been queried yet.
   std::optional<std::vector<ownership::Contact>> Collect(core::events::Confinement* confinement);
   void Invite(const std::vector<HostId>& members) { Ask(members, true); }
-  // The next Collect() asks those members again that are not accepted yet.
+  // Makes the next Collect() query again the members that are not accepted yet.
   void ForgetUnaccepted();
   // Asks the next accepted member whether the rename is complete.
   void Poll();
-  // Forgets all replies, and those that are on their way.
+  // Discards all replies, including those still in flight.
   void Reset();
 
  private:

@@ -28,8 +28,8 @@ class PendingWriter {
   // `done` runs later, on the loop.
   void Write(EventBacklog* backlog, const Sequence& last, const store::PendingFile::Link& link,
              const store::JournalTime& now, std::function<void(bool is_written)> done);
-  // The journal now has the entries up to this place. The next write replaces the file, so that it
-  // never grows beyond the backlog of one batch.
+  // Records that the journal contains all entries up to `last`. The next write replaces the file,
+  // so that it never grows beyond the backlog of one batch.
   void OnJournalWritten(const Sequence& last);
   // Runs `done` when the writes in progress have ended.
   void WhenIdle(std::function<void()> done);
@@ -38,7 +38,7 @@ class PendingWriter {
   const store::PendingFile file_;
   const size_t bytes_max_;
   runtime::Worker worker_;
-  Sequence last_;  // of the entries that were passed to the file; unset: there is no file
+  Sequence last_;  // the last entry passed to the file; unset if there is no file
   bool appends_ = false;
   bool is_writing_ = false;
   bool has_failed_ = false;

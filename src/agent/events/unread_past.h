@@ -10,28 +10,29 @@
 
 namespace muster::agent {
 
-// For a run that began without its file. The node then acts as a new member, and passes over all
-// earlier events. But the readers are not new. This class finds the gaps that they must get.
+// Computes the startup gaps of an agent that could not read its journal. The node then acts as a
+// new member and skips all earlier events, so existing readers must receive gap entries for them.
 class UnreadPast {
  public:
-  // The places of this run are above `start`.
+  // All stream positions of this process are greater than `start`.
   explicit UnreadPast(const Sequence& start) : start_(start) {}
 
   const Sequence& start() const { return start_; }
   bool is_read() const { return is_read_; }
 
-  // The node has passed over the events of `sender` up to `last`. Until Read(), the gap waits.
+  // Records that the node skipped the events of `sender` up to `last`, and returns the new gap, if
+  // any. Before Read(), the gap is deferred.
   std::optional<store::JournalEntry> PassOver(const HostId& sender, const Sequence& last);
-  // Takes the content of the file, and returns the gaps until now. `skipped_after`: a reader has
-  // begun anew, although its cursor in the file is at this place.
+  // Takes the journal's contents once they are readable, and returns the gaps so far. If a reader
+  // has restarted without its stored cursor, `skipped_after` is the position of that cursor.
   std::vector<store::JournalEntry> Read(const store::JournalBatch& past,
                                         const std::optional<Sequence>& skipped_after);
 
  private:
   const Sequence start_;
   bool is_read_ = false;
-  std::map<HostId, Sequence> passed_;  // until Read()
-  std::map<HostId, Sequence> known_;   // the file or a gap has the events up to here
+  std::map<HostId, Sequence> passed_;  // each sender's last skipped event, before Read()
+  std::map<HostId, Sequence> known_;   // each sender's last event in the journal or in a gap
 };
 
 }  // namespace muster::agent

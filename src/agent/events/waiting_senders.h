@@ -13,8 +13,9 @@
 
 namespace muster::agent {
 
-// The callers whose own events have no response yet. Each one waits for its receipts, if it wants
-// any, and until its event is released. Its response says whether the event is stored by then.
+// Holds the callbacks of local clients that have sent an event and await the response. Each waits
+// for Release(), and for its receipts if it requested any. The response reports whether the event
+// has been stored by then.
 class WaitingSenders {
  public:
   using Sent = api::UserEvents::Sent;
@@ -27,9 +28,9 @@ class WaitingSenders {
   void Add(const core::events::SendResult& result, Done done);
   void TakeReceipts(const core::EventReport& report);
 
-  // The own events up to `last` are stored.
+  // Records that the local events up to `last` are stored.
   void NoteStored(const Sequence& last) { stored_ = last; }
-  // The own events up to `last` no longer wait for the disk, whether they are stored or not.
+  // Stops waiting for the disk for the local events up to `last`, even if they are not stored.
   void Release(const Sequence& last);
 
  private:

@@ -45,19 +45,20 @@ class HandlerBacklogs {
   // Call Continue() afterwards.
   void CheckCursors(const std::vector<const HandlerSettings*>& handlers, api::EventHub* hub);
 
-  // Whether `to` is the cursor of a handler that returns, and will get all events of `from`, too.
+  // Returns whether both cursors exist and `to` is not ahead of `from`, so that it misses no event.
   bool Covers(const std::string& to, const std::string& from) const;
   // Gives the position of the cursor `from` to the handler `to`, and returns a note about it.
   std::string CarryOver(const std::string& from, const HandlerSettings& to);
-  // Counts the events that `reader` has for a removed handler, and `taken` more. Returns a warning,
-  // or nothing if no event is known to be lost. The count can go on with events on disk.
+  // Counts a removed handler's lost events: those left in `reader`, plus `taken`. Returns a
+  // warning, or an empty string if none is known to be lost. Continue() counts those still on disk.
   std::string Drop(HandlerSettings removed, std::unique_ptr<api::EventReader> reader,
                    uint64_t taken);
-  // The cursor stays, in case its handler is added again, but no other handler can take it over.
+  // Marks the cursor of a removed handler, so that no other handler takes it over. The cursor is
+  // kept in case its handler is added again.
   void Retire(const std::string& cursor);
 
   void Continue();
-  // Logs what is counted so far.
+  // Stops counting, and logs the lost events found so far.
   void Stop();
 
  private:

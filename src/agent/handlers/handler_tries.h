@@ -17,29 +17,28 @@
 
 namespace muster::agent {
 
-// The file `tries` of the data folder: which event each handler has begun last, and how often. It
-// is written before the program starts, because that can end the agent at once.
-//
-// Each handler has one line of a fixed size, which is overwritten in place. So a run costs one
-// small write, which also works on a full disk.
+// Persists each handler's last event and its number of attempts in the file `tries`, so that a
+// handler that kills the agent is not retried forever. The caller must wait for WhenSaved() before
+// it starts the handler. Each handler has one fixed-size line, which is overwritten in place, so an
+// attempt costs one small write that also works on a full disk.
 class HandlerTries {
  public:
-  // After this time, programs start without the disk.
+  // If a write takes longer than this, handlers start without waiting for it.
   static constexpr uint64_t kPatienceMs = 1000;
 
   struct Record {
-    Sequence place;     // of the event
-    int count = 0;      // runs for it
-    Sequence given_up;  // the last event that was given up; unset: none
+    Sequence place;     // the event's position in the stream
+    int count = 0;      // the number of attempts for that event
+    Sequence given_up;  // the last event that was abandoned, if any
   };
 
-  // `folder` must outlive this object. Null: nothing is written.
+  // `folder` must outlive this object. If it is null, nothing is written.
   HandlerTries(uv_loop_t* loop, member::FolderWriter* folder) : folder_(folder), patience_(loop) {}
 
   // Call it once, with the cursors of all handlers. Blocks, so call it before the loop runs.
   std::map<std::string, Record> Load(const std::set<std::string>& cursors);
   void Save(const std::string& cursor, const Record& record);
-  // Its line is free for another handler.
+  // Frees this handler's line in the file for reuse.
   void Forget(const std::string& cursor) { line_of_.erase(cursor); }
   // `then` runs when all records are written, or the disk fails or hangs; maybe within the call.
   void WhenSaved(std::function<void()> then);
@@ -54,7 +53,7 @@ class HandlerTries {
   member::FolderWriter* const folder_;
   std::map<std::string, size_t> line_of_;    // by cursor
   std::map<size_t, std::string> unwritten_;  // by line
-  std::set<size_t> synced_;                  // lines, in this run
+  std::set<size_t> synced_;                  // the lines that this process has synced at least once
   bool is_writing_ = false;
   bool is_late_ = false;
   bool is_failing_ = false;

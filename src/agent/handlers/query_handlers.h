@@ -21,11 +21,12 @@
 
 namespace muster::agent {
 
-// Answers queries with the output of the handlers that name the type `query`.
+// Responds to each query with the output of the first matching handler of type `query`. Before
+// destroying it, call Stop() and wait for the callback.
 class QueryHandlers : public member::QueryTaker {
  public:
-  // Programs at a time, beside those for events. The lower limits keep room for other handlers, and
-  // for other names of the same handler.
+  // Limits on concurrent handler processes, not counting event handlers. The two lower limits
+  // prevent one handler or one query name from using all slots.
   static constexpr size_t kRunningMax = 8;
   static constexpr size_t kOfOneHandlerMax = 6;
   static constexpr size_t kOfOneNameMax = 4;
@@ -35,12 +36,12 @@ class QueryHandlers : public member::QueryTaker {
 
   // `loop` and `stats` must outlive this object.
   QueryHandlers(uv_loop_t* loop, TagsOf tags_of, TextOf text_of, api::HandlerStats* stats);
-  ~QueryHandlers() override;  // only when idle
+  ~QueryHandlers() override;  // requires is_idle()
 
-  // Call it in the order of the config file. Both must live until RemoveAll(), and while
-  // HasJobOf().
+  // Adds a handler; call it in the order of the config file. Both pointers must stay valid until
+  // RemoveAll() has been called and HasJobOf() returns false.
   void Add(const HandlerSettings* settings, RunRecord* record);
-  // The queries that were taken are still answered.
+  // Removes all handlers. Queries that were already accepted still get a response.
   void RemoveAll() { handlers_.clear(); }
   bool HasJobOf(const HandlerSettings* settings) const;
   // Forgets the waiting queries and kills the programs, without a reply: first suspend the
@@ -51,7 +52,7 @@ class QueryHandlers : public member::QueryTaker {
 
   // ---- QueryTaker ----
   bool Take(const api::Queries::Incoming& query, Reply reply) override;
-  // A program that has started runs on: half of its work could be worse than all of it.
+  // Cancels a waiting query. A running handler is not killed, because it could leave partial work.
   void Drop(uint64_t id) override;
 
  private:
@@ -62,7 +63,7 @@ class QueryHandlers : public member::QueryTaker {
   struct Job {
     Handler handler;
     api::Queries::Incoming query;
-    Reply reply;  // null: Stop() has killed its program
+    Reply reply;  // null if Stop() has killed the process
     bool is_dropped = false;
   };
   struct Slot {
@@ -73,7 +74,7 @@ class QueryHandlers : public member::QueryTaker {
   void Wake();
   bool HasRoomFor(const Job& job) const;
   void StartNext();
-  // True: the program could not start, and the query waits again.
+  // Requeues the query if a transient error kept its handler from starting. Returns whether it did.
   bool PutBack(const Job& job, const runtime::ProgramRun::Result& result);
   void HandleEnd(Slot& slot, const runtime::ProgramRun::Result& result);
 
@@ -82,10 +83,10 @@ class QueryHandlers : public member::QueryTaker {
   const TextOf text_of_;
   api::HandlerStats* const stats_;
   std::vector<Handler> handlers_;
-  std::deque<Job> waiting_;  // the core limits them
+  std::deque<Job> waiting_;  // bounded by the core's limit on open queries
   std::array<Slot, kRunningMax> slots_;
   runtime::PostQueue posts_;
-  runtime::Timer pause_;  // after a lack that kept a program from starting
+  runtime::Timer pause_;  // delays the retry after a transient failure to start a handler
   bool is_woken_ = false;
   std::function<void()> stopped_;
 };

@@ -13,22 +13,23 @@
 
 namespace muster::agent {
 
-// What the disk says about a program.
+// The state of a handler's executable file.
 struct ProgramFile {
-  // Waits for the disk.
+  // Inspects the file at `path`. Blocks on disk I/O.
   static ProgramFile At(const std::string& path);
 
   std::optional<Error> fault;
-  std::string version;  // it changes when somebody repairs the program
+  std::string version;  // changes when the file is modified or replaced
 };
 
 // The beginning of a log line about this handler.
 runtime::LogLine HandlerLine(const char* event, const HandlerSettings& handler);
 
-// Empty: the run has succeeded.
+// Returns why the handler failed, or an empty string if it succeeded.
 std::string ProblemOfHandler(const runtime::ProgramRun::Result& result);
 
-// How the last run of a handler has ended. The log says each thing once, until it has changed.
+// Remembers the result of a handler's last execution for `muster doctor`. It logs a result only if
+// it differs from the previous one. `disk` must outlive this object.
 class RunRecord {
  public:
   explicit RunRecord(runtime::Errands* disk) : disk_(disk) {}
@@ -39,8 +40,8 @@ class RunRecord {
 
   void Clear() { *this = RunRecord(disk_); }
 
-  const std::string& problem() const { return problem_; }        // empty: none
-  const Error& sandbox_limit() const { return sandbox_limit_; }  // that may explain it
+  const std::string& problem() const { return problem_; }        // empty after a success
+  const Error& sandbox_limit() const { return sandbox_limit_; }  // a possible cause
   // Whether the program's file is still as it was at the last failure.
   bool IsAbout(const ProgramFile& file) const;
 
@@ -48,7 +49,8 @@ class RunRecord {
   runtime::Errands* disk_;
   std::string problem_;
   Error sandbox_limit_;
-  // Empty: unknown. The answer of the disk can outlive this object.
+  // The file's version at the last failure, or empty if unknown. It is shared with a callback that
+  // can outlive this object.
   std::shared_ptr<std::string> failed_version_ = std::make_shared<std::string>();
   bool has_flooded_ = false;
 };

@@ -10,8 +10,9 @@
 
 namespace muster::agent {
 
-// Knows which parts of the history file can answer a query. The wall clock can jump, so the times
-// of the lines are in no order. Each block of lines therefore has its own range of times.
+// An in-memory index that lets a query skip parts of the history file. The wall clock can jump, so
+// the lines are not sorted by time, and each block of lines records its own time range. The caller
+// must add every line, in file order.
 class HistoryIndex {
  public:
   static constexpr int kBlockLines = 32;
@@ -21,9 +22,9 @@ class HistoryIndex {
     int64_t end = 0;
   };
 
-  // The next line of the file ends at this offset. `event` is null if the line is damaged.
+  // Indexes the next line, which ends at offset `line_end`. `event` is null if the line is damaged.
   void Add(int64_t line_end, const api::StreamEvent* event);
-  // The lines before this offset are known.
+  // Returns the file offset up to which lines have been indexed.
   int64_t end() const { return blocks_.empty() ? 0 : blocks_.back().span.end; }
   // The blocks that can have events for the query, in the order of the file.
   std::vector<Span> Find(const api::HistoryQuery& query) const;

@@ -10,18 +10,19 @@
 
 namespace muster::agent {
 
-// Decides how a run of the agent ends: by a restart, a leave or a stop. A signal or a leave can
-// come at any step of a restart (README.md). The step then ends, but the program is not replaced.
+// The state machine for the agent's restart, leave and stop. A signal or a leave request can arrive
+// at any step of a restart (README.md); that step then finishes, but the binary is not replaced. It
+// acts only through Steps, which must outlive it.
 class Lifecycle {
  public:
-  // It never goes back, except from a restart that has failed.
+  // The state only advances, except that a failed restart returns to kRunning.
   enum class State : uint8_t { kRunning, kRestarting, kLeaving, kStopping };
 
-  // Gets the version of the installed program, or why the present one runs on.
+  // Receives the version of the installed binary, or the reason why the restart was rejected.
   using Tried = std::function<void(const absl::StatusOr<std::string>& version)>;
   using Then = std::function<void()>;
 
-  // What the agent does for it. Callbacks may run within the call.
+  // The actions that the agent implements for the state machine. Callbacks may run synchronously.
   class Steps {
    public:
     virtual ~Steps() = default;
@@ -31,23 +32,25 @@ class Lifecycle {
     virtual void SaveIdentity(std::function<void(const absl::Status&)> saved) = 0;
     // Closes the API, but keeps its sockets.
     virtual void HandOverApi(Then then) = 0;
-    // Whether the new program has another cluster. Then LeaveOldCluster() follows.
+    // Returns whether the restart changes the cluster name. If so, LeaveOldCluster() is called
+    // next.
     virtual bool ChangesCluster() = 0;
-    // False: no leave has begun.
+    // Starts leaving the cluster. Returns false if no leave was started.
     virtual bool LeaveOldCluster() = 0;
-    // False: the disk hangs.
+    // Writes all state to disk. `is_saved` is false if the disk does not respond.
     virtual void SaveAll(std::function<void(bool is_saved)> then) = 0;
-    // Returns only if it fails.
+    // Executes the new binary. Returns only if that fails.
     virtual void ReplaceProgram() = 0;
     virtual absl::Status ReopenApi() = 0;
 
-    // ---- The end ----
-    // Whoever has begun it: a signal, a restart, or a caller of the API.
+    // ---- Shutdown ----
+    // Returns whether a leave has begun, because of a signal, a restart or an API request.
     virtual bool is_member_leaving() const = 0;
     virtual void Leave(int signal) = 0;
-    // Ends a TryProgram() without its callback. `was_leaving`: Leave() was called.
+    // Cancels any TryProgram() without running its callback. `was_leaving` is true if the previous
+    // state was kLeaving.
     virtual void BeginStop(bool was_leaving) = 0;
-    // Closes all parts. Never while the API is being handed over.
+    // Closes all components. It is never called while the API is being handed over.
     virtual void Close() = 0;
     virtual void ExitAtOnce(ExitCode exit_code) = 0;
   };
@@ -55,11 +58,11 @@ class Lifecycle {
   explicit Lifecycle(Steps* steps) : steps_(*steps) {}
 
   void Restart(Tried tried);
-  // SIGTERM or SIGINT: the first one leaves, the second one does not wait for that.
+  // Handles SIGTERM or SIGINT. The first signal starts a leave, and the second exits immediately.
   void OnSignal(int signal);
-  // The member's leave is complete.
+  // Call this when the member has finished leaving.
   void OnLeft();
-  // Later calls do nothing.
+  // Stops the agent. Only the first call has an effect.
   void Stop(ExitCode exit_code);
 
   State state() const { return state_; }
@@ -77,10 +80,10 @@ class Lifecycle {
   State state_ = State::kRunning;
   ExitCode exit_code_ = ExitCode::kOk;
   bool has_signal_ = false;
-  // What a restart has open, also after the state has moved on.
-  Tried tried_;                  // its caller waits
-  bool is_api_closed_ = false;   // so the API cannot end a leave, and cannot be closed again
-  bool leaves_cluster_ = false;  // the member's leave is that of the restart
+  // The progress of a restart. These fields stay valid after the state has left kRestarting.
+  Tried tried_;                  // set while the caller of Restart() awaits the result
+  bool is_api_closed_ = false;   // the API is closed for the handover
+  bool leaves_cluster_ = false;  // the restart itself started the leave
   bool awaits_leave_ = false;
 };
 

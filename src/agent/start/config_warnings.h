@@ -9,7 +9,7 @@
 
 namespace muster::agent {
 
-// Both lists end after member::kProblemsMax warnings, with the number of the others.
+// Both functions return at most member::kProblemsMax warnings, plus a count of the omitted ones.
 
 // A warning for each setting that is accepted, but certainly has no effect. `settings` must be the
 // valid result of `config`.

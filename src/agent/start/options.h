@@ -17,20 +17,20 @@ namespace muster::agent {
 struct Option {
   enum Shown : uint8_t {
     kAsTyped,  // `config show` prints the value in use only if none was given
-    kInUse,    // it always does: a path is absolute, an address has its port
+    kInUse,    // it always prints the value in use, such as an absolute path
   };
 
   const char* flag;
-  const char* value;  // the value's name in the help text; empty: a switch
+  const char* value;  // the value's name in the help text; empty for a boolean flag
   std::variant<bool Config::*, std::string Config::*, std::vector<std::string> Config::*> field;
   const char* help;
-  // The value in use. Two values that mean the same have the same text. Null: a change needs no
-  // restart.
+  // Returns the value in use, in a canonical form that can be compared. The pointer is null if a
+  // change of the option needs no restart.
   std::string (*in_use)(const Settings& settings) = nullptr;
   Shown shown = kAsTyped;
 };
 
-// In the order of the help text.
+// Returns all options, in the order of the help text.
 std::span<const Option> AllOptions();
 
 // `muster sim` has these options, too.
@@ -41,7 +41,7 @@ inline constexpr char kToleranceHelp[] =
     "failure detection timeout; a member that responds again within this time is not marked as "
     "failed; default: 1s (local), 4s (lan) or 12s (wan)";
 
-// In the form that flags accept: "4s" or "250ms".
+// Formats a duration as flags accept it, such as "4s" or "250ms".
 std::string FlagText(Duration span);
 
 // The options with their defaults filled in. `settings` is the result of `config`. An agent with
@@ -52,8 +52,8 @@ std::string FlagText(Duration span);
 // or of DNS that is off, log-file, socket-group.
 Config EffectiveConfig(const Config& config, const Settings& settings);
 
-// The options that differ and need a restart. Does not compare tags and log level: a running agent
-// takes them over.
+// Returns the changed options that need a restart. Tags and the log level are not compared, because
+// a reload applies them.
 std::vector<std::string> FixedDifferences(const Settings& running, const Settings& wanted);
 
 }  // namespace muster::agent
