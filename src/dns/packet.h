@@ -43,7 +43,7 @@ enum class Code : uint8_t {
   kBadVersion = 16,
 };
 
-// RFC 8914. Only clients with EDNS get it.
+// An Extended DNS Error (RFC 8914). It is sent only to clients that use EDNS.
 struct ExtendedError {
   enum Kind : uint8_t { kNone = 0, kStale = 3, kNotReady = 14, kNotAuthoritative = 20 };
   Kind kind = kNone;
@@ -51,17 +51,17 @@ struct ExtendedError {
 };
 
 struct Query {
-  // Empty if `bytes` must get no answer: they are an answer, or shorter than a header. The result
-  // points into `bytes`.
+  // Returns nullopt if `bytes` must be ignored, because they are a response or shorter than a
+  // header. The result points into `bytes`.
   static std::optional<Query> Parse(std::span<const uint8_t> bytes);
 
-  // In lower case, with dots between its labels. A dot within a label becomes NUL.
+  // Returns the queried name in lower case, with dots between labels. A dot in a label becomes NUL.
   std::string_view name() const { return {text.data(), text_size}; }
 
-  Code error = Code::kNoError;  // the answer, if the query is broken or not an ordinary one
+  Code error = Code::kNoError;  // the response code for a malformed or unsupported query
   uint16_t id = 0;
   uint16_t flags = 0;
-  std::span<const uint8_t> question;  // as it came; empty if it is broken
+  std::span<const uint8_t> question;  // the raw question section; empty if it is malformed
   Type type = Type::kA;
   bool has_edns = false;
   bool wants_dnssec = false;
@@ -74,33 +74,34 @@ struct Query {
 struct Host {
   std::string_view labels;
   Address address;
-  uint16_t weight = 1;  // as the target of an SRV record
+  uint16_t weight = 1;  // the weight of the SRV record that points to this host
 };
 
-// Writes one answer. Records must be added in the order of their sections, and must fit into
-// room(). An SOA and an NS record always fit.
+// Serializes one DNS response into the caller's buffer. Records must be added in the order of their
+// sections, and must fit into room(). An SOA and an NS record always fit.
 class Answer {
  public:
-  // `out` has kMaxMessage bytes. `domain` is the end of the query's name.
+  // `out` must hold kMaxMessage bytes, and `domain` must be a suffix of the query's name.
   Answer(const Query& query, Transport transport, const ExtendedError& error,
          std::string_view domain, uint32_t ttl, uint8_t* out);
 
   size_t room() const { return limit_ - size_; }
-  // Whether a pointer can still reach the place that is `more` bytes ahead.
+  // Returns whether a compression pointer can address the offset that is `more` bytes ahead.
   bool CanPointAhead(size_t more) const { return size_ + more < 0x4000; }
 
   static size_t SizeOfAddress(const Address& address) { return address.is_v4() ? 16 : 28; }
   size_t SizeOfService(const Host& target) const;
-  // What the address of a target needs more, if it cannot point to its SRV record.
+  // Returns the extra bytes that a target's address record needs if its name is not compressed.
   static size_t SizeOfLabels(const Host& host);
 
-  // The answer section.
+  // These three methods add a record to the answer section.
   void AddAddress(const Address& address);
-  size_t AddService(const Host& target);  // returns the place of the target's name
+  size_t AddService(const Host& target);  // returns the offset of the target's name
   void AddNameServer(const Address& server);
-  // In the answer section, or else in the authority section.
+  // Adds the SOA to the answer section if `is_answer` is true, or else to the authority section.
   void AddSoa(const Address& server, bool is_answer);
-  // The additional section. `name_at` comes from AddService(); 0 writes the labels again.
+  // Adds an address to the additional section. `name_at` is the result of AddService(), or 0 to
+  // write the labels again.
   void AddAddressOfTarget(const Host& target, size_t name_at);
 
   // Returns the size of the message.
@@ -115,7 +116,7 @@ class Answer {
   void PutPointer(size_t to) { Put16({0xc000 | to}); }
   void PutLabels(std::string_view text);
   void PutLabelsOf(const Host& host);
-  // All that stands between a record's name and its data.
+  // Writes a record's type, class, TTL and data length.
   void PutHead(Section section, Type type, size_t data_size);
   void PutIp(Section section, const Address& address);
   void PutEdns(Code code);
@@ -128,8 +129,8 @@ class Answer {
   size_t edns_size_ = 0;
   size_t limit_ = 0;
   size_t size_ = 0;
-  size_t asked_domain_at_ = 0;   // in the question
-  size_t target_domain_at_ = 0;  // in the first SRV record, so in lower case
+  size_t asked_domain_at_ = 0;   // the offset of the domain in the question
+  size_t target_domain_at_ = 0;  // the offset of the lower-case domain in the first SRV record
   std::array<uint16_t, 3> counts_ = {};
 };
 

@@ -4,8 +4,8 @@
 
 namespace muster::dns {
 
-// Whether each host has its own meaning for this name, as for "localhost". No other member may
-// answer to it. `name` is in lower case, without a dot at its end.
+// Returns whether `name` is local to each host, like "localhost", and so must never resolve to
+// another member. `name` must be in lower case, without a trailing dot.
 bool IsReservedName(std::string_view name);
 
 }  // namespace muster::dns

@@ -12,10 +12,9 @@
 
 namespace muster::dns {
 
-// Chooses the instances that fit into an answer, and writes their records in a random order.
-//
-// A hash of the seed and the address ranks the instances. So a cut answer has the same records each
-// time, and a new instance displaces few others. The buffers are reused.
+// Chooses the instances that fit into a response, and writes their records in random order.
+// Instances are ranked by a hash of the seed and their address, so a truncated response has the
+// same records each time, and a new instance displaces few others. The buffers are reused.
 class Selection {
  public:
   struct Result {
@@ -25,9 +24,9 @@ class Selection {
 
   explicit Selection(uint64_t seed) : seed_(seed), rng_(seed) {}
 
-  // A, AAAA, or both for ANY. Each IP is there once.
+  // Adds A or AAAA records, or both for ANY, without duplicate IPs.
   Result AddAddresses(std::span<const Instance> instances, Type type, Answer* answer);
-  // An SRV record for each IP and port, each with the address of its target.
+  // Adds an SRV record for each IP and port, and an address record for each target.
   Result AddServices(std::span<const Instance> instances, std::string_view domain, Answer* answer);
 
  private:
@@ -43,7 +42,7 @@ class Selection {
 
   static bool IsBehind(const Ranked& a, const Ranked& b);
   void Rank(std::span<const Instance> instances, Type type);
-  // The best instance that is left, without those that give the same record. Null at the end.
+  // Pops the best instance and its duplicates from the heap. Returns null if the heap is empty.
   const Instance* TakeBest();
   // The slot of `targets_` that has this host, or else the free slot for it.
   uint16_t* SlotOf(const Host& host);

@@ -13,8 +13,9 @@
 
 namespace muster::dns {
 
-// Answers DNS queries over UDP and TCP, on the loop. Without queries, it causes no wake-up.
-// It can be destroyed at any time, except in a call of Names. Then the loop must turn once more.
+// Serves DNS over UDP and TCP on the event loop, which it does not wake while idle. It can be
+// destroyed at any time except from a method of Names. The loop must then run one more iteration to
+// release the handles.
 class Server {
  public:
   struct Sockets {
@@ -26,17 +27,17 @@ class Server {
   Server(uv_loop_t* loop, const Settings& settings, Names* names);
   ~Server();
 
-  // Listens at the address of the settings. It owns `taken_over` from now on, also if it fails. It
-  // uses those that are bound to this address, closes the others, and opens what is missing. An
-  // error has three lines, the last with the remedy.
+  // Listens at the configured address. Takes ownership of the inherited sockets in `taken_over`,
+  // even on failure: it reuses those bound to that address, and replaces the others.
   absl::Status Open(Sockets taken_over);
-  // While it is paused, datagrams and new connections wait in the system. It works before Open().
+  // While paused, datagrams and new connections queue in the kernel. It may be called before
+  // Open().
   void SetPaused(bool is_paused);
   // Closes the sockets and all connections. The counters stay.
   void Close();
 
-  // For the next program of this process; -1 unless it is open. The server still owns and uses the
-  // sockets, so a restart that fails has nothing to give back.
+  // Returns the sockets to hand over in a restart, or -1 for each if closed. The server still owns
+  // and uses them, so a failed restart needs no cleanup.
   Sockets sockets() const;
   Address address() const;  // with the real port, once it is open
   const Counters& counters() const;

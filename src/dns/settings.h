@@ -18,18 +18,18 @@ struct Settings {
   Address address;                                      // loopback; port 0 takes a free port
   std::vector<std::string> domains = {kDefaultDomain};  // results of ParseDomain()
   Duration ttl = Duration::Zero();                      // rounded down to seconds
-  // It chooses the records of a cut answer. Hosts should differ, and keep theirs over a restart.
+  // Determines which records a truncated response contains. It should differ between hosts, and
+  // stay the same across restarts.
   uint64_t seed = 0;
-  size_t near_min = 1;  // with fewer instances in the own zone, `near` uses all zones
+  size_t near_min = 1;  // `near` uses all zones if the local one has fewer instances
 };
 
-// A domain as the user wrote it, in lower case and without a dot at its ends. kInvalidArgument has
-// three lines: the value, what is wrong, and the remedy with --dns-domain.
+// Validates a --dns-domain value, and returns it in lower case without a leading or trailing dot.
 absl::StatusOr<std::string> ParseDomain(std::string_view text);
 
-// Whether DNS can carry the name of a service or member in front of ".service.DOMAIN" or
-// ".node.DOMAIN". It cannot if a label is empty or above 63 bytes, or the whole is too long.
-// A service cannot have a reserved name either.
+// Both return whether `name` is valid in DNS in front of ".service.DOMAIN" or ".node.DOMAIN". It is
+// invalid if a label is empty or exceeds 63 bytes, or if the full name is too long. A service
+// cannot have a reserved name either.
 bool CanCarryService(std::string_view name, std::string_view domain);
 bool CanCarryMember(std::string_view name, std::string_view domain);
 

@@ -9,18 +9,19 @@
 
 namespace muster::dns {
 
-// A non-blocking socket that the loop watches. It closes itself.
+// Owns a non-blocking socket and the libuv handle that polls it, and closes both on destruction.
 class Socket {
  public:
   ~Socket() { Close(); }
 
-  // Listens at `*address`, and replaces its port 0. It uses `taken_over` if that listens there, and
-  // else closes it; -1 is none. Callbacks find `owner` in the field `data`.
+  // Listens at `*address`, and stores the actual port there. The inherited socket `taken_over` (or
+  // -1) is reused if it is bound to that address, and closed otherwise. Callbacks find `owner` in
+  // the handle's `data` field.
   absl::Status Listen(uv_loop_t* loop, void* owner, Transport transport, Address* address,
                       int taken_over);
-  // Owns `fd`, also if it fails. Returns an error of libuv, or 0.
+  // Takes ownership of `fd`, even on failure. Returns 0 or a libuv error code.
   int Adopt(uv_loop_t* loop, void* owner, int fd);
-  // Replaces the events, such as UV_READABLE; 0 is none. Does nothing unless it is open.
+  // Sets the events to poll for, such as UV_READABLE, or 0 for none. Does nothing if closed.
   void Watch(int events, uv_poll_cb on_ready);
   void Close();
 

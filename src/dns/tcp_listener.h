@@ -15,22 +15,23 @@
 
 namespace muster::dns {
 
-// Serves connections side by side (RFC 7766): one query of each in a turn of the loop. The next
-// query is read only when the last answer is sent, so a slow reader holds one answer at most.
+// Serves DNS over concurrent TCP connections (RFC 7766), one query per connection in each loop
+// iteration. A query is read only after the previous response is sent, so at most one response is
+// buffered for a slow client. `zone` must outlive this object.
 class TcpListener {
  public:
   struct Limits {
     size_t connections = 64;          // more wait in the backlog
-    uint64_t idle_ms = 10'000;        // since the last whole query
-    uint64_t crowded_idle_ms = 1000;  // then a connection makes room for one that waits
+    uint64_t idle_ms = 10'000;        // the idle timeout, counted from the last complete query
+    uint64_t crowded_idle_ms = 1000;  // the idle timeout while another client waits for a slot
   };
 
   TcpListener(uv_loop_t* loop, Zone* zone, const Limits& limits);
   ~TcpListener();
 
-  // As Socket::Listen().
+  // Starts listening. See Socket::Listen() for the arguments.
   absl::Status Open(Address* address, int taken_over);
-  // Open connections are still served.
+  // Stops or resumes accepting connections. Open connections are still served.
   void SetPaused(bool is_paused);
   void Close();
 
@@ -53,7 +54,7 @@ class TcpListener {
   uv_loop_t* const loop_;
   Zone* const zone_;
   const Limits limits_;
-  const std::unique_ptr<uint8_t[]> answer_;  // with its length in front
+  const std::unique_ptr<uint8_t[]> answer_;  // the response buffer, with its length prefix
   Socket socket_;
   runtime::Timer rest_;  // active while no connection can be accepted
   bool is_paused_ = false;

@@ -13,17 +13,19 @@
 
 namespace muster::dns {
 
-// Answers datagrams, a limited number in each turn of the loop. The socket is bound to one address,
-// so each answer comes from the address that was asked.
+// Serves DNS over UDP, and limits its work per loop iteration so that a flood cannot starve the
+// agent. The socket is bound to one address, so each response comes from the address that was
+// queried. `zone` must outlive this object.
 class UdpListener {
  public:
   static constexpr size_t kDatagramsPerTurn = 64;
-  static constexpr uint64_t kWorkPerTurn = 8192;  // of the zone: large services end a turn early
+  // The limit per iteration, in units of Zone::work().
+  static constexpr uint64_t kWorkPerTurn = 8192;
 
   UdpListener(uv_loop_t* loop, Zone* zone);
   ~UdpListener();
 
-  // As Socket::Listen().
+  // Starts listening. See Socket::Listen() for the arguments.
   absl::Status Open(Address* address, int taken_over);
   void SetPaused(bool is_paused);
   void Close() { socket_.Close(); }

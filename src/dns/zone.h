@@ -13,7 +13,8 @@
 
 namespace muster::dns {
 
-// Answers queries from Names. It has no socket and no clock, and does not allocate once it is warm.
+// Builds the response to a DNS query, for both transports. It uses no socket or clock, and does not
+// allocate in the steady state. `names` must outlive this object.
 class Zone {
  public:
   Zone(const Settings& settings, Names* names);
@@ -33,7 +34,7 @@ class Zone {
 
   // The longest domain that `name` is in. Empty if there is none.
   std::string_view DomainOf(std::string_view name) const;
-  // `labels` stand in front of the domain.
+  // Looks up a name. `labels` is the part before the domain.
   Node Find(std::string_view labels, Type type);
   Names::Found FindService(std::string_view labels, Reach reach);
   Names::Found FindByProtocol(std::string_view labels, Reach reach);
