@@ -25,14 +25,15 @@ class AddressProbe {
   AddressProbe(StreamTable* streams, std::function<void()> on_found)
       : streams_(*streams), on_found_(std::move(on_found)) {}
 
-  // Does nothing while a probe is under way. `bound` is the address of the sockets.
+  // Starts a probe, unless one is in progress. `bound` is the address of the gossip sockets.
   void Start(const core::Node& node, const Address& bound);
   // Ends the probe, and discards the last result.
   void Reset();
-  // Set if another agent has responded to the last probe that has ended.
+  // Returns an error if another agent responded to the last completed probe.
   const Error& error() const { return error_; }
 
-  // The core must not learn of this stream. Its events go to the three methods below.
+  // Returns whether `stream` is the probe's. If so, the caller must pass its events to the three
+  // methods below instead of to the core.
   bool Owns(core::StreamId stream) const { return stream == stream_; }
   void OnOpened() { streams_.Send(stream_, request_); }
   void OnMessage(std::string_view body);

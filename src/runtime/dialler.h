@@ -24,20 +24,21 @@
 
 namespace muster::runtime {
 
-// Gives a node the addresses to join through: of settings, commands and datastores. It looks up
-// their names, and says why a join fails. Driver documents the methods of the same name.
+// Manages joins for the Driver. It gives the node the peer addresses from settings, commands and
+// datastores, resolves names, and explains failures. Call Configure() before Start(). Driver
+// documents the methods of the same name.
 class Dialler {
  public:
-  // `flush` carries out the `effects` of a call of the node.
+  // `flush` must execute the `effects` that a call into the node has produced.
   Dialler(uv_loop_t* loop, SocketBinder* sockets, StreamTable* streams, PostQueue* posts,
           core::Effects* effects, std::function<void()> flush);
 
   absl::Status Configure(const Driver::Config& config);
-  // Among the peers that are known without a look-up.
+  // Returns whether any peer that is known without a name lookup has an IPv6 address.
   bool HasIpv6Peer(const std::vector<wire::Update>& former) const;
   // Call it when the sockets are open.
   void Start(core::Node* node);
-  // `closed` as in SeedBook::Close.
+  // Stops all lookups and timers. See SeedBook::Close() for when `closed` runs.
   void Close(std::function<void()> closed);
 
   void Join(const std::vector<std::string>& targets, Driver::JoinResult on_result,
@@ -46,7 +47,7 @@ class Dialler {
   void WatchDialling(std::function<void(const std::vector<Address>&)> before,
                      std::function<void(const Address&)> in_vain);
 
-  // Adds what the core cannot know to the error of a failed attempt.
+  // Adds socket details and a suggested fix to the error of a failed join attempt.
   void Explain(core::Event* event);
   void OnEvent(const core::Event& event);
   void OnMove();
@@ -61,7 +62,7 @@ class Dialler {
 
  private:
   struct Batch;
-  // One address of a Join.
+  // A pending attempt to join through one address.
   struct Request {
     std::string target;
     std::shared_ptr<Batch> batch;
@@ -74,7 +75,7 @@ class Dialler {
   void RefreshNames();
   void NamesRefreshed();
   std::string JoinFailure() const;
-  // `error` is set if the target did not resolve.
+  // Tries to join through the addresses of `target`. `error` is set if its name did not resolve.
   void JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
                      const Error& error, const std::shared_ptr<Batch>& batch,
                      bool is_retry = false);
@@ -97,7 +98,7 @@ class Dialler {
   std::map<uint64_t, Request> requests_;  // by core::Event::request
   std::function<void(const std::vector<Address>&)> before_ = [](const auto&) {};
   std::function<void(const Address&)> in_vain_ = [](const auto&) {};
-  Error last_error_;  // with its remedy
+  Error last_error_;  // the last join error, with its suggested fix
   bool logs_ = false;
   bool was_member_ = false;
   bool was_accepted_ = false;

@@ -12,22 +12,22 @@
 
 namespace muster::runtime {
 
-// The events of the core that listeners have not seen yet. When thousands of members change at
-// once, it spreads their events over many turns of the loop, so that probes are still answered.
+// Queues the core's events for delivery to listeners. When thousands of members change together, it
+// spreads their events over many loop iterations, so that the agent still responds to probes.
 class EventQueue {
  public:
   static constexpr size_t kPerTurn = 128;
   using Tell = std::function<void(TimePoint at, const core::Event& event)>;
 
-  // `tell` may call all functions here.
+  // `tell` delivers one event, and may call back into this object.
   EventQueue(PostQueue* posts, Tell tell) : posts_(*posts), tell_(std::move(tell)) {}
 
   void Add(TimePoint at, std::vector<core::Event> events);
-  // Tells as many events as this turn has room for.
+  // Delivers up to kPerTurn events per loop iteration, and schedules the rest.
   void Dispatch();
   void Clear();
 
-  // Events wait for a later turn.
+  // Returns whether events have been deferred to a later loop iteration.
   bool is_behind() const { return room_ == 0 && !batches_.empty(); }
   bool has_arrivals() const { return arrivals_ > 0; }
 

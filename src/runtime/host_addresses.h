@@ -21,7 +21,7 @@ bool HostHas(const Address& address);
 // False if no socket can listen at this IP now, because the host lacks it.
 bool CanListenAt(const Address& address);
 
-// How long an address of this host is likely to stay, the longest first. Only IPv6 tells.
+// How long a local address is likely to remain valid, longest first. It is known only for IPv6.
 enum class Lifetime : uint8_t {
   kFixed,
   kLeased,      // from a router or DHCP, which renews it
@@ -31,14 +31,14 @@ enum class Lifetime : uint8_t {
   kDuplicate,   // another host has it
 };
 
-// By IP, with port 0. `table` is the text of /proc/net/if_inet6.
+// Both return the lifetime of each IP (with port 0). `table` is the text of /proc/net/if_inet6.
 std::map<Address, Lifetime> ParseLifetimes(const std::string& table);
 std::map<Address, Lifetime> ReadLifetimes();
 
-// The IP from which packets to `peer` would leave, with port 0. Unset: there is no route.
+// Returns the source IP (with port 0) for packets to `peer`. It is unset if there is no route.
 Address SourceTowards(const Address& peer);
 
-// Tells when addresses or routes change.
+// Watches netlink, and calls `changed` on the loop when links, addresses or routes change.
 class AddressWatch {
  public:
   ~AddressWatch() { Close(); }

@@ -7,9 +7,9 @@
 
 namespace muster::runtime {
 
-// Adds the remedy for a join through `peer` that has failed in the network, or at another cluster.
-// `own` is the advertised address. The remedies fit both --join and `muster join`. Other errors
-// stay as they are.
+// Adds a suggested fix to the error of a join through `peer` that failed in the network or reached
+// another cluster. Other errors are unchanged. `own` is the advertised address. The fixes suit both
+// --join and `muster join`.
 Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own);
 
 struct OwnAddresses {
@@ -17,17 +17,17 @@ struct OwnAddresses {
   Address advertised;
 };
 
-// Corrects that remedy with what the agent knows about its own addresses. If they account for the
-// error, the result has a `setting`.
+// Refines the fix from WithJoinRemedy() using the agent's own addresses. If they explain the error,
+// the result has a `setting`.
 Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& own);
 
-// For an agent that `peer` cannot reach. Empty if its addresses do not account for that.
+// Returns a fix for an agent that `peer` cannot reach, or "" if its addresses are not the cause.
 std::string RemedyForOwnAddresses(const OwnAddresses& own, const Address& peer);
 
 // "--bind IP:PORT", quoted for the shell.
 std::string BindFlag(const Address& address);
 
-// For a failure of getaddrinfo().
+// Converts an error code of getaddrinfo() to an Error.
 Error LookupError(int result);
 
 }  // namespace muster::runtime

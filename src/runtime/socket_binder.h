@@ -16,7 +16,7 @@ namespace muster::runtime {
 // Opens the two gossip sockets, and moves them to [::] when IPv6 is needed (README.md, rule 6).
 class SocketBinder {
  public:
-  // As in Driver::Config.
+  // Driver::Config documents these settings.
   struct Config {
     Address bind;
     bool adds_ipv6 = false;
@@ -24,7 +24,8 @@ class SocketBinder {
     int old_tcp = -1;
     StreamTable::Limits limits;
     seal::Credentials credentials;
-    std::function<void()> release_old_udp = [] {};  // a copy of it would keep the port busy
+    // Closes any duplicate of `old_udp`, which would keep the port in use.
+    std::function<void()> release_old_udp = [] {};
   };
 
   SocketBinder(uv_loop_t* loop, UdpSocket* udp, StreamTable* streams, StreamTable::Handler* handler)
@@ -39,9 +40,9 @@ class SocketBinder {
   Address bound() const { return udp_.bound(); }
   // Whether packets to this address reach the sockets without any forwarding.
   bool ListensAt(const Address& address) const;
-  // The widest address that the sockets may get.
+  // Returns [::] if the sockets may move to IPv6, or else their bound address.
   Address widest() const;
-  // Why the sockets cannot reach this peer. None: they can, or no cause is known.
+  // Returns why the sockets cannot reach `peer`, or an OK Error if no obstacle is known.
   Error WhyOutOfReach(const Address& peer) const;
 
  private:

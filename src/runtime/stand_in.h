@@ -20,16 +20,15 @@
 
 namespace muster::runtime {
 
-// Answers pings on a thread of its own, while a restarted agent reads its saved lists. In a large
-// cluster, that takes longer than the other members tolerate.
-//
-// Its acks have the epoch before that of the new run. So they announce nothing, and receivers never
-// take the encrypted datagrams of the new run for replays.
+// A ping responder for restarts. It runs on its own thread while the agent loads its saved lists,
+// which in a large cluster takes longer than the failure detection timeout. Its acks carry the
+// previous epoch, so they do not announce the restart, and peers never mistake the agent's later
+// encrypted datagrams for replays.
 class StandIn {
  public:
-  // About as many as the socket would hold.
+  // The most datagrams that are buffered for Finish(). The socket would hold about as many.
   static constexpr size_t kHeldMax = 1024;
-  // A start that hangs must not look alive for ever.
+  // Responses stop after this time, so that an agent that hangs at startup is detected as failed.
   static constexpr uint64_t kLimitMs = 20'000;
 
   struct Datagram {
@@ -44,7 +43,7 @@ class StandIn {
 
   // Ends the thread, and releases the socket.
   void Stop();
-  // Stops. Returns the datagrams that it has read and not answered, oldest first.
+  // Calls Stop(), and returns the datagrams that were read but not responded to, oldest first.
   std::vector<Datagram> Finish();
 
  private:

@@ -12,11 +12,9 @@
 
 namespace muster::runtime {
 
-// Accepts one connection in each turn of the loop. So a flood delays neither probes nor first
-// messages.
-//
-// It does not use uv_listen. Without a free descriptor, libuv 1.44 gives up a spare one. If another
-// thread takes that, it calls accept() for ever.
+// Listens on the gossip TCP port. It accepts one connection per loop iteration, so that a flood
+// delays neither probes nor reads. It avoids uv_listen(): when descriptors run out, libuv 1.44
+// releases a spare one, and spins on accept() forever if another thread takes it.
 class TcpListener {
  public:
   // `fd` is non-blocking, and belongs to the callee.
@@ -24,7 +22,7 @@ class TcpListener {
 
   ~TcpListener() { Close(); }
 
-  // `taken_over`, if not -1, already listens at `address`.
+  // Starts listening. `taken_over` is -1, or an inherited socket that already listens at `address`.
   absl::Status Open(uv_loop_t* loop, const Address& address, int taken_over,
                     OnConnection on_connection);
   // While it is paused, connections wait in the backlog.
@@ -40,7 +38,7 @@ class TcpListener {
   int fd_ = -1;
   bool is_paused_ = false;
   Handle<uv_poll_t> poll_;
-  std::optional<Timer> later_;  // for the next accept, or the end of a rest without descriptors
+  std::optional<Timer> later_;  // schedules the next accept, or a retry if descriptors ran out
   OnConnection on_connection_;
 };
 

@@ -10,16 +10,16 @@
 
 namespace muster::runtime {
 
-// The CA certificates of a system have 0.2 MiB.
+// The size limit for a CA file. A typical system bundle has 0.2 MiB.
 inline constexpr size_t kCaFileBytesMax = size_t{1} << 20;
 
-// Whether the text has a certificate, and none that is cut short or is not base64.
+// Returns whether `text` has at least one PEM certificate, and none is truncated or bad base64.
 bool HasPemCertificates(std::string_view text);
 
-// The text of a file that has such certificates.
+// Reads a CA file, and fails unless it passes HasPemCertificates(). Blocks on disk I/O.
 absl::StatusOr<std::string> ReadCaFile(const std::string& path);
 
-// Changes if the file is written or replaced. Empty if there is no such file.
+// Returns a string that changes if the file is written or replaced, and is empty if it is missing.
 std::string VersionOfFile(const std::string& path);
 
 }  // namespace muster::runtime

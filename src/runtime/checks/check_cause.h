@@ -9,27 +9,29 @@
 #include "src/runtime/checks/listeners.h"
 #include "src/runtime/checks/service_check.h"
 
-// Why a check fails, beyond its reason. Each function returns no error if it has nothing to add.
-// No text has the output of a command, its arguments, or the path of an HTTP check.
+// Diagnoses failed health checks. Each function returns an OK Error if it has nothing to add to
+// CheckResult::reason. Messages never contain a command's output or arguments, or an HTTP path.
 
 namespace muster::runtime {
 
-// `where`: the address of the service. `listeners` is called only if the connection was refused.
+// Returns the likely cause of `result`, and its fix. `where` is the address of the service.
+// `listeners` is called only if the connection was refused.
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
                 const std::function<Listeners()>& listeners);
 
-// Whose address `where` is.
+// The source of the address that a health check connects to.
 enum class AddressOf : uint8_t {
-  kHost,     // the advertised one
-  kService,  // its own, such as that of a container
+  kHost,     // the host's advertised address
+  kService,  // the service's own address, such as that of a container
   kUrl,
 };
 
-// What the listeners show: kNoListener or kListensElsewhere. `is_local`: IsLocalIp(where).
+// Returns kNoListener or kListensElsewhere if `listeners` shows that nothing listens at `where`.
+// `is_local` must be the result of IsLocalIp(where).
 Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local,
                         AddressOf owner = AddressOf::kHost);
 
-// The same after a refused connection, which tells more.
+// Like FindListenerFault(), but after a refused connection, which allows further diagnoses.
 Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local,
                      AddressOf owner = AddressOf::kHost);
 

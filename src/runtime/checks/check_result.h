@@ -8,14 +8,14 @@
 
 namespace muster::runtime {
 
-// How one check of a service ended.
+// The result of one health check.
 struct CheckResult {
   enum class Kind : uint8_t {
     kWell,
-    kRefused,      // the connection
-    kTimedOut,     // the connection, the response or the command
-    kNotHttp,      // the response
-    kHungUp,       // before the response
+    kRefused,      // the connection was refused
+    kTimedOut,     // the connection, the response or the command timed out
+    kNotHttp,      // the response was not HTTP
+    kHungUp,       // the server closed the connection without responding
     kHttpStatus,   // `number` is the status
     kExitCode,     // `number` is the command's exit code
     kSystemError,  // `number` is the errno
@@ -25,12 +25,12 @@ struct CheckResult {
   bool is_well() const { return kind == Kind::kWell; }
 
   Kind kind = Kind::kWell;
-  std::string reason = {};  // for all members, such as "connection refused"; empty if it is well
+  std::string reason = {};  // shown to all members, e.g. "connection refused"; empty on success
   int number = 0;
   std::string output = {};       // the end of a command's output; it can hold secrets
-  Error cause = {};              // if the check itself has found it
-  Address dialed = {};           // by an HTTP or tcp:PORT check that could not connect
-  bool lacks_datastore = false;  // as in ProgramRun::Result
+  Error cause = {};              // set if the check itself diagnosed the failure
+  Address dialed = {};           // the address that an HTTP or tcp:PORT check could not connect to
+  bool lacks_datastore = false;  // MUSTER_DATASTORE was withheld from the command
   uint8_t part = 0;              // which of CheckTarget::parts() has failed
 };
 

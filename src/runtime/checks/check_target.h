@@ -30,39 +30,40 @@ struct WebHost {
   std::string text = {};  // for the Host header
 };
 
-// How to find out whether a program serves.
+// The definition of a health check, as ParseCheck() returns it.
 struct CheckTarget {
   enum class Kind : uint8_t { kTcp, kHttp, kExec, kNone, kList };
   Kind kind = Kind::kTcp;
   std::string text = {};  // kHttp: the path and the query; kExec: the command, for the shell
-  // So many time-outs or bad answers in a row take down a service that was well.
+  // A healthy service is marked down after this many consecutive timeouts or bad responses.
   int failures = kFailures;
-  // The service is not at the advertised address. Only the texts of causes depend on it.
+  // True if the service is not at the advertised address. This affects only error messages.
   bool has_own_address = false;
   CheckSource source = CheckSource::kConfigFile;
 
-  // For kHttp.
+  // The fields of this group apply only to kHttp.
   bool has_tls = false;
-  WebHost server = {};             // of a whole URL; unset: the address and port of the service
-  WebHost host = {};               // for the Host header and the certificate; unset: the server
-  std::vector<int> statuses = {};  // empty: 200 to 399
-  std::string ca = {};             // as in CheckOptions; empty: the system's CA certificates
+  WebHost server = {};  // from a full URL; defaults to the address and port of the service
+  WebHost host = {};    // for the Host header and the certificate; defaults to `server`
+  std::vector<int> statuses = {};  // the healthy statuses; 200 to 399 if empty
+  std::string ca = {};             // a path, or PEM text from the API; defaults to the system's CAs
   bool is_insecure = false;
 
-  // For all kinds. Unset: it follows from the time between two checks.
+  // The timeout applies to all kinds. By default, it is derived from the check interval.
   std::optional<Duration> timeout = {};
 
-  uint16_t port = 0;                   // of tcp:PORT; 0: that of the service
-  std::string service = {};            // its name, for the environment of commands
+  uint16_t port = 0;                   // the PORT of tcp:PORT, or 0 to use the service's port
+  std::string service = {};            // the service's name, for the environment of commands
   std::vector<CheckTarget> list = {};  // for kList: two or more checks, which must all pass
 
-  // The checks of a list, or else this one.
+  // Returns the checks in `list`, or only this check if it is not a list.
   std::span<const CheckTarget> parts() const {
     return list.empty() ? std::span(this, 1) : std::span(list);
   }
   void SetService(const std::string& name, bool is_at_own_address);
 
-  // The option "host", "ca", "insecure", "status" or "timeout", as the source spells it.
+  // Returns the name of the option "host", "ca", "insecure", "status" or "timeout" as it is spelled
+  // in `source`, for error messages.
   std::string Option(std::string_view name) const;
 
   static constexpr int kFailures = 3;
@@ -87,8 +88,8 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions
 // command line. If the file goes bad later, the service is down.
 absl::Status CheckCaFile(const CheckTarget& target);
 
-// The rule for the API: a check reaches only this host, or the address of the service. kBadCheck
-// otherwise. `service_ip` is unset if the service has the address of the host.
+// Returns kBadCheck unless the check connects only to this host or to the service's address, as
+// checks from the API must. `service_ip` is unset if the service uses the host's address.
 absl::Status CheckReach(const CheckTarget& target, const Address& service_ip);
 
 // Whether all versions before 0.14.0 reject the check.

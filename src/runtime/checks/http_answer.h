@@ -9,16 +9,16 @@
 
 namespace muster::runtime {
 
-// Reads an HTTP response up to its status.
+// An incremental HTTP response parser. It stops at the status, which is all that a check needs.
 class HttpAnswer {
  public:
-  static constexpr size_t kBytesMax = 65'536;  // with all responses 1xx before the real one
+  static constexpr size_t kBytesMax = 65'536;  // includes any preceding 1xx responses
 
-  // Takes the next bytes. Returns kHttpStatus, also for a good status, or kNotHttp. Returns nothing
-  // while it needs more.
+  // Parses the next bytes. Returns kHttpStatus (even for a healthy status), kNotHttp, or nullopt if
+  // it needs more input.
   std::optional<CheckResult> Add(std::string_view bytes);
 
-  // The result if the server closes the connection before that.
+  // Returns the result to report if the server closes the connection before the status.
   static CheckResult CutShort();
 
  private:

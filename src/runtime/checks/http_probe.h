@@ -22,8 +22,9 @@
 
 namespace muster::runtime {
 
-// The tries of one HTTP or HTTPS check: finds the addresses of its server, connects to the first
-// that accepts, and judges the response. Destroy it only between tries.
+// Runs an HTTP or HTTPS health check, one attempt at a time. It resolves the server's name,
+// connects to the first address that accepts, and evaluates the status. Destroy it only between
+// attempts.
 class HttpProbe {
  public:
   using Done = std::function<void(const CheckResult& result)>;
@@ -31,9 +32,10 @@ class HttpProbe {
   // `target` must outlive the probe.
   HttpProbe(uv_loop_t* loop, const CheckTarget* target);
 
-  // `service`: its IP and port. `done` runs on the loop, and can run within Start() or Stop().
+  // Starts an attempt for the service at the given address. `done` runs on the loop, possibly
+  // within Start() or Stop().
   void Start(const Address& service, Duration timeout, Done done);
-  // Ends the try, if there is one. `done` then runs as well.
+  // Aborts the current attempt, if any. Its `done` is still called.
   void Stop() { Abort({CheckResult::Kind::kOther, "it was stopped"}); }
   // After `done`, the rest of the response is discarded. This lowers the time limit for that.
   void CloseWithin(Duration delay) { drain_.CloseWithin(static_cast<uint64_t>(delay.millis())); }
@@ -54,14 +56,14 @@ class HttpProbe {
   uv_loop_t* const loop_;
   const CheckTarget& target_;
   Resolver resolver_;
-  bool is_looking_up_ = false;  // it can take longer than a try
+  bool is_looking_up_ = false;  // a name lookup can outlast an attempt
   ResponseDrain drain_{loop_};
   PortProbe port_;
   TlsExchange tls_;
-  Timer limit_{loop_};  // of the try
-  Timer share_{loop_};  // of one address, if there are more
+  Timer limit_{loop_};  // the timeout of the whole attempt
+  Timer share_{loop_};  // the connect timeout for one of several addresses
 
-  // Of the try.
+  // The remaining fields describe the current attempt.
   Step step_ = Step::kIdle;
   WebHost service_;
   Duration timeout_;

@@ -9,25 +9,26 @@
 
 namespace muster::runtime {
 
-// The listening TCP sockets of this network namespace.
+// A snapshot of the listening TCP sockets in this network namespace, used to diagnose failed
+// checks.
 struct Listeners {
-  static constexpr size_t kRowsMax = 4096;  // of one table
+  static constexpr size_t kRowsMax = 4096;  // the most rows read from one /proc table
 
-  // Takes milliseconds, however many connections the host has.
+  // Reads the listeners from /proc. This takes milliseconds, even with many open connections.
   static Listeners OfThisHost();
 
-  // Adds those of /proc/net/tcp or /proc/net/tcp6.
+  // Adds the listeners from the contents of /proc/net/tcp or /proc/net/tcp6.
   void Read(std::istream& table);
   std::vector<Address> On(uint16_t port) const;
 
   std::vector<Address> all;
-  bool is_complete = true;  // false: the system does not tell, or there are too many
+  bool is_complete = true;  // false if /proc is unavailable or has too many rows
 };
 
-// Whether one of them accepts connections to this address. [::] counts for IPv4, too.
+// Returns whether any of `listeners` accepts connections to `where`. [::] also covers IPv4.
 bool AnyTakes(const std::vector<Address>& listeners, const Address& where);
 
-// Whether this network namespace has the IP address. True if the system does not tell.
+// Returns whether this network namespace has the IP address, or true if that cannot be determined.
 bool IsLocalIp(const Address& address);
 
 }  // namespace muster::runtime

@@ -13,18 +13,18 @@ namespace muster::runtime {
 
 // The CA certificates of a check.
 struct TrustSource {
-  std::string version;  // names them; equal versions are parsed once
-  std::string pem;      // empty: those of the system, or none
+  std::string version;  // the cache key, so that the same certificates are parsed only once
+  std::string pem;      // empty if the check uses the system's CAs or skips verification
 };
 
-// The same, as GnuTLS has parsed them. All checks with one version share it.
+// CA certificates as parsed by GnuTLS. Checks with the same TrustSource::version share them.
 struct Trust;
 
 // Fills `source`. Skips reading the CA file if `known` has its version; `known` can be null. It can
 // hang on a file, but calls nothing of GnuTLS.
 CheckResult FindTrustSource(const CheckTarget& target, const Trust* known, TrustSource* source);
 
-// Loads GnuTLS, and makes `trust` fit the source.
+// Loads GnuTLS, and sets `*trust` to the parsed certificates of `source`, cached if possible.
 CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
                       std::shared_ptr<const Trust>* trust);
 

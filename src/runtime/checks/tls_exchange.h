@@ -21,7 +21,7 @@ class TlsExchange {
  public:
   using Done = std::function<void(const CheckResult& result)>;
 
-  // `drain` gets the connection after the status.
+  // After the HTTP status is read, the connection is passed to `drain`, which must outlive this.
   TlsExchange(uv_loop_t* loop, ResponseDrain* drain) : loop_(loop), drain_(drain) {}
 
   // Takes over the connected socket. `done` runs on the loop, and can run within Start() or Stop().
@@ -29,7 +29,8 @@ class TlsExchange {
              Done done);
   // Ends the request. Before `done` runs, its thread has left GnuTLS: the process may then exit.
   void Stop();
-  // Changes the reason of a time-out if the request has not even been sent. `within`: " within 2s".
+  // Refines a timeout `result` if the request was stuck on the CA file or the handshake. `within`
+  // is a message suffix such as " within 2s".
   void ExplainTimeOut(const std::string& within, CheckResult* result) const;
 
  private:
@@ -39,8 +40,8 @@ class TlsExchange {
   uv_loop_t* const loop_;
   ResponseDrain* const drain_;
   std::shared_ptr<Job> job_;
-  std::weak_ptr<Job> abandoned_;        // while it hangs in a file
-  std::shared_ptr<const Trust> trust_;  // of the last request
+  std::weak_ptr<Job> abandoned_;        // a stopped job that is still blocked on the CA file
+  std::shared_ptr<const Trust> trust_;  // the CA certificates of the last request
   Handle<uv_async_t> has_ended_;
   Done done_;
 };

@@ -21,14 +21,14 @@ class ForkGuard {
   ForkGuard(const ForkGuard&) = delete;
   ForkGuard& operator=(const ForkGuard&) = delete;
 
-  // Follows the sockets of `driver`, until Stop(). `lock` may be -1.
+  // Tracks the sockets of `driver` until Stop(). `lock` is the lock's descriptor, or -1.
   void Watch(const Driver* driver, int lock);
   void Stop() { each_turn_.Close(); }
-  // Closes them in this process, for a loop that will never run again.
+  // Closes the tracked descriptors in this process. The loop must never run again afterwards.
   void CloseAll() const;
 
  private:
-  // The number alone could be that of another file by now.
+  // Identifies an open file by its inode too, because a descriptor number may have been reused.
   struct Descriptor {
     int fd = -1;
     dev_t device = 0;

@@ -19,12 +19,12 @@
 
 namespace muster::runtime {
 
-// A loop on a thread of its own, in a program that is not ours. The thread and its Workers block
-// all signals, and have their own log. A failed check or an exception on the loop ends this loop,
-// and not the process.
+// Runs the library's event loop on a dedicated thread of the host application. The thread and its
+// Workers block all signals, and have their own log. A failed MUSTER_CHECK or an exception on the
+// loop stops only this loop, not the process.
 class LoopThread {
  public:
-  // How long the loop may take to run out. It takes longer only if a disk hangs.
+  // The time limit for the loop to drain after Quit(). It is exceeded only if a disk hangs.
   static constexpr uint64_t kQuitMs = 3000;
 
   using Done = std::function<void(const absl::Status&)>;
@@ -32,26 +32,28 @@ class LoopThread {
 
   struct Hooks {
     LogSink* log = nullptr;
-    // The loop has run out: destroy all that has used it.
+    // Called when the loop has drained. It must destroy all objects that use the loop.
     std::function<void()> on_drained;
-    // The loop will never run again, and its memory cannot be trusted: close its sockets.
+    // Called after an internal error. It must only close the sockets, because the loop will never
+    // run again and its state may be corrupt.
     std::function<void()> on_broken;
-    // The last word, on the thread, before the calls that wait return.
+    // Called last, on the loop's thread, before any blocked Call() or Join() returns.
     std::function<void(const Error& why)> on_end;
   };
 
   // ---- On any other thread ----
-  // If it succeeds, call Join() before this object is destroyed.
+  // Starts the thread. After a success, call Join() before this object is destroyed.
   absl::Status Start(Hooks hooks);
   // Runs `task` on the loop, and waits until it calls `done`, now or later. If the loop ends first,
   // returns the reason; the task then runs no more.
   absl::Status Call(Task task);
-  // Waits for the end. False: the thread is given up, so this object and its hooks must live on.
+  // Waits for the loop to end. Returns false if the thread had to be abandoned, in which case this
+  // object and its hooks must never be destroyed.
   bool Join();
 
   // ---- On the loop ----
   uv_loop_t* loop() { return &loop_; }
-  // Runs no more tasks. The thread ends when the loop has run out.
+  // Stops running tasks. The thread exits when the loop has drained.
   void Quit(const Error& why);
 
  private:
@@ -68,9 +70,9 @@ class LoopThread {
   uv_loop_t loop_{};
   Timer patience_{&loop_, Timer::kBackground};
   pthread_t thread_{};
-  Error why_;  // of Quit()
+  Error why_;  // the reason passed to Quit()
 
-  std::mutex mutex_;  // for all that follows
+  std::mutex mutex_;  // guards the fields below
   std::condition_variable changed_;
   Handle<uv_async_t> wake_;
   bool takes_tasks_ = false;

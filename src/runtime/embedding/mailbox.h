@@ -14,8 +14,8 @@
 
 namespace muster::runtime {
 
-// A bounded queue from our threads to those of another program. Writers never wait: if it is full,
-// one marker replaces all that it holds. Any thread may call any method.
+// A bounded, thread-safe queue from the library to the host application. Writers never block: if
+// the queue is full, its contents are replaced by one overflow marker.
 template <typename T>
 class Mailbox {
  public:
@@ -29,14 +29,14 @@ class Mailbox {
     if (fd_ >= 0) close(fd_);
   }
 
-  // Readable while an item waits. -1: the system has none.
+  // Returns an eventfd that is readable while the queue has items, or -1 if its creation failed.
   int fd() const { return fd_; }
   uint64_t overflows() const {
     const std::lock_guard held(mutex_);
     return overflows_;
   }
 
-  // After the last item, all others are dropped, and Take() does not wait any more.
+  // Appends an item. After one with `is_last`, new items are dropped and Take() no longer blocks.
   void Push(T item, size_t bytes, bool is_last = false) {
     const std::lock_guard held(mutex_);
     if (is_over_) return;
@@ -53,7 +53,7 @@ class Mailbox {
     is_last ? filled_.notify_all() : filled_.notify_one();
   }
 
-  // Waits at most `ms`; below 0, without a limit.
+  // Removes the oldest item. Waits up to `ms` for one, or indefinitely if `ms` is negative.
   std::optional<T> Take(int ms) {
     std::unique_lock held(mutex_);
     const auto has_news = [this] { return is_over_ || !items_.empty(); };
@@ -72,9 +72,9 @@ class Mailbox {
   const T marker_;
   const int fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
-  mutable std::mutex mutex_;  // for all that follows
+  mutable std::mutex mutex_;  // guards the fields below
   std::condition_variable filled_;
-  std::deque<std::pair<T, size_t>> items_;  // with their bytes
+  std::deque<std::pair<T, size_t>> items_;  // each item with its size in bytes
   size_t bytes_ = 0;
   uint64_t overflows_ = 0;
   bool is_over_ = false;

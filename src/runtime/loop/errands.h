@@ -15,27 +15,26 @@
 
 namespace muster::runtime {
 
-// Runs work that may never end, such as a read from a mount that hangs. Unlike with a Worker,
-// nothing waits for it: not its caller, and not the end of the loop. So the work must own all that
-// it uses.
-//
-// Jobs run in order, one at a time, each on a short-lived thread. A mount that hangs thus costs one
-// thread, however often it is asked.
+// A detached worker for jobs that may block forever, such as a read from a hung mount. Unlike with
+// Worker, the caller can time out and the loop can exit while a job runs, so a job must own all
+// data that it uses. Jobs run in order, one at a time, each on a short-lived thread. A hung mount
+// therefore blocks only one thread.
 class Errands {
  public:
   static constexpr uint64_t kForEver = UINT64_MAX;
 
-  // A caller waits at most `patience_ms`. `stack_bytes` 0: as much as the main thread has.
+  // `patience_ms` is each job's timeout, including its time in the queue. If `stack_bytes` is 0,
+  // threads get the stack size of the main thread.
   Errands(uv_loop_t* loop, uint64_t patience_ms, size_t stack_bytes = 0)
       : loop_(loop), patience_ms_(patience_ms), stack_bytes_(stack_bytes), timer_(loop) {}
   ~Errands() { Close(); }
 
-  // Gets 0, ETIMEDOUT, or the reason why the system gives no thread. It runs later, on the loop,
+  // Receives 0, ETIMEDOUT, or the errno of a failed thread creation. It runs later, on the loop,
   // and may destroy this object.
   using Done = std::function<void(int error)>;
   void Push(std::function<void()> work, Done done);
 
-  // `take` gets an Error and the result of `work`. After an error, that result is empty.
+  // Like Push(), but calls `take` with an Error and the result of `work`, which is empty on error.
   template <typename Work, typename Take>
   void Ask(Work work, Take take) {
     using Result = decltype(work());
@@ -46,7 +45,7 @@ class Errands {
          });
   }
 
-  // No `done` runs any more, also not that of a later job.
+  // Cancels all callbacks, and ignores later jobs. A running job is not interrupted.
   void Close();
 
  private:
@@ -67,8 +66,8 @@ class Errands {
   const uint64_t patience_ms_;
   const size_t stack_bytes_;
   std::deque<Job> jobs_;
-  std::shared_ptr<Desk> desk_;    // null: there is no thread
-  Handle<uv_async_t> has_ended_;  // open while there is a desk
+  std::shared_ptr<Desk> desk_;    // the state shared with the thread; null if none is running
+  Handle<uv_async_t> has_ended_;  // open while `desk_` is set
   bool is_first_running_ = false;
   bool is_closed_ = false;
   Timer timer_;

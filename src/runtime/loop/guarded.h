@@ -5,7 +5,7 @@
 
 namespace muster::runtime {
 
-// A value that one thread hands to another. Any thread may call any method.
+// A mutex-protected value for passing data between threads. All methods are thread-safe.
 template <typename T>
 class Guarded {
  public:
@@ -15,7 +15,7 @@ class Guarded {
     const std::lock_guard held(mutex_);
     return value_;
   }
-  // Returns the value that was there.
+  // Stores `value`, and returns the previous value.
   T Exchange(T value) {
     const std::lock_guard held(mutex_);
     return std::exchange(value_, std::move(value));

@@ -8,15 +8,15 @@
 
 namespace muster::runtime {
 
-// A handle of libuv that closes itself. libuv needs a handle until the end of the turn in which it
-// is closed. This one is on the heap, so its owner can be destroyed at any time.
+// An RAII wrapper for a libuv handle. libuv uses a handle until the end of the loop iteration in
+// which it is closed. The wrapper keeps it on the heap, so its owner can be destroyed at any time.
 template <typename Raw>
 class Handle {
  public:
   Handle() = default;
   Handle(const Handle&) = delete;
   Handle& operator=(const Handle&) = delete;
-  // After the end of an open handle, the loop must turn once more.
+  // If the handle is still open, the loop must run one more iteration to free it.
   ~Handle() { Close(); }
 
   // Calls `init`, such as uv_timer_init, and returns its error. Callbacks find `owner` in the field
@@ -29,7 +29,7 @@ class Handle {
     block_ = block.release();
     return 0;
   }
-  // Does nothing unless it is open. `closed` runs later, on the loop.
+  // Closes the handle, and runs `closed` later, on the loop. Does nothing if it is not open.
   void Close(std::function<void()> closed = nullptr) {  // NOLINT(performance-*): it is moved
     if (block_ == nullptr) return;
     block_->data = nullptr;

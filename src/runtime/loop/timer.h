@@ -9,20 +9,20 @@
 
 namespace muster::runtime {
 
-// Runs an action later, on the loop. It has a handle of libuv only while it is active, so an idle
-// timer needs no closing. An action may start, stop, close or destroy its timer. After the end of
-// an active timer, the loop must turn once more.
+// Runs an action after a delay, on the loop. It holds a libuv handle only while active, so an idle
+// timer need not be closed. An action may start, stop, close or destroy its timer. After an active
+// timer is destroyed, the loop must run one more iteration to free the handle.
 class Timer {
  public:
   using Action = std::function<void()>;
   enum Kind : uint8_t {
-    kKeepsLoop,   // the loop runs on while it is active
-    kBackground,  // it alone does not keep the loop running
+    kKeepsLoop,   // the active timer keeps the loop alive
+    kBackground,  // the loop can exit while the timer is active
   };
 
   explicit Timer(uv_loop_t* loop, Kind kind = kKeepsLoop) : loop_(loop), kind_(kind) {}
 
-  // Both replace the action that waits.
+  // Start() and Repeat() replace any pending action.
   void Start(uint64_t delay_ms, Action action) { Set(delay_ms, 0, &action); }
   void Repeat(uint64_t period_ms, Action action) { Set(period_ms, period_ms, &action); }
   void Stop();
@@ -32,7 +32,6 @@ class Timer {
   bool is_active() const { return due_in_ms() != kNever; }
   static constexpr uint64_t kNever = UINT64_MAX;
   uint64_t due_in_ms() const;
-  // The loop's clock.
   uint64_t now_ms() const { return uv_now(loop_); }
 
  private:

@@ -23,7 +23,7 @@ namespace muster::runtime {
 // An idle worker has no handle: it does not keep the loop alive. Destroy it only when it is idle.
 class Worker {
  public:
-  // Jobs of one rank run in their order. Urgent jobs run before all others that wait.
+  // A job's priority. Urgent jobs run first, and jobs of equal priority run in FIFO order.
   enum Rank : uint8_t { kUrgent, kNormal };
 
   explicit Worker(uv_loop_t* loop) : loop_(loop) {}
@@ -33,8 +33,8 @@ class Worker {
   void Push(std::function<void()> work, std::function<void()> done, Rank rank = kNormal);
   bool is_idle() const { return open_jobs_ == 0; }
 
-  // For the loops of long jobs: runs the urgent jobs that wait. Does nothing in an urgent job, or
-  // on another thread.
+  // Yields to the queued urgent jobs by running them. Long jobs should call it periodically. It
+  // does nothing within an urgent job, or on another thread.
   static void GiveWay();
 
  private:
@@ -43,16 +43,16 @@ class Worker {
     std::function<void()> done;
   };
   void Serve();
-  // False: no job of this rank waits.
+  // Runs the next job of this priority. Returns false if there is none.
   bool RunNext(Rank rank);
   void TellEnded();
 
   uv_loop_t* const loop_;
   void* const owner_ = thread_owner;
   std::optional<uv_thread_t> thread_;
-  size_t open_jobs_ = 0;  // until `done` has run
+  size_t open_jobs_ = 0;  // the jobs whose `done` has not run yet
 
-  std::mutex mutex_;  // for all that follows
+  std::mutex mutex_;  // guards the fields below
   std::condition_variable wake_;
   std::array<std::deque<Job>, 2> waiting_;  // by Rank
   std::vector<Job> ended_;

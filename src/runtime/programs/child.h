@@ -23,17 +23,20 @@ namespace muster::runtime {
 // the locks of malloc() meanwhile. Only an undumpable process copies its memory for a child.
 class Child {
  public:
+  // The parameters for spawning a process.
   struct Order {
     std::string path;
     std::vector<std::string> arguments;  // the first is the program's name
     std::vector<std::string> environment;
-    std::array<int, 3> streams = {-1, -1, -1};  // they are closed here; two can be the same
-    int error = 0;                              // the errno, if the caller could not open one
+    // Child closes these standard streams; stdout and stderr may be the same descriptor.
+    std::array<int, 3> streams = {-1, -1, -1};
+    int error = 0;               // the errno, if the caller could not open a stream
     bool kills_orphans = false;  // also kill the session if somebody else's signal ends the program
   };
+  // The exit status of a process, or the reason why it did not start.
   struct End {
     int start_error = 0;  // the errno, if the program never began; ECANCELED after Kill()
-    std::optional<Error> fault = {};  // of the program's file, if that explains `start_error`
+    std::optional<Error> fault = {};  // a problem with the executable that explains `start_error`
     int exit_code = 0;
     int signal = 0;
   };
@@ -41,8 +44,8 @@ class Child {
 
   // `done` runs later, on the loop. It may start the next child, or destroy this object.
   void Start(uv_loop_t* loop, Order order, Done done);
-  // Kills the session before `done` runs, also if the program is still being loaded. Does nothing
-  // after its end, so what a program leaves behind when it exits keeps running.
+  // Kills the child's session before `done` runs, even if the program is still being loaded. It
+  // does nothing once the child has exited, so background processes that it left keep running.
   void Kill();
   // Kills the sessions of all children now. Call it before an execve() or an exit that does not
   // wait for them.
@@ -55,7 +58,7 @@ class Child {
  private:
   struct Life;
 
-  std::shared_ptr<Life> life_;  // null: there is no child
+  std::shared_ptr<Life> life_;  // the state shared with the thread; null if there is no child
   std::optional<Errands> thread_;
 };
 

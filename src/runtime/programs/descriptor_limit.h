@@ -12,10 +12,10 @@ namespace muster::runtime {
 // the first thread.
 void RaiseDescriptorLimit(size_t wanted);
 
-// For a child, between vfork and exec: goes back to the limit from before.
+// Restores the original limit. Call it in a child, between vfork and exec.
 void UseFirstDescriptorLimit();
 
-// Runs `replace` with the limit from before, so that the next program of this process finds that.
+// Runs `replace` under the original limit, so that a binary that it executes inherits that limit.
 void WithFirstDescriptorLimit(const std::function<void()>& replace);
 
 }  // namespace muster::runtime

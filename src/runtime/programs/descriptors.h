@@ -1,18 +1,20 @@
 #pragma once
 
-// Which descriptors a program inherits. Libraries such as libcurl and hiredis open theirs without
-// O_CLOEXEC, also on other threads. So each new process closes all that our caller did not give us.
+// Controls which file descriptors a child inherits. Libraries such as libcurl and hiredis open
+// theirs without O_CLOEXEC, even on other threads, so each child closes all descriptors except
+// those that this process itself inherited.
 
 namespace muster::runtime {
 
-// Notes the descriptors that a program would inherit now. Call it before anything is opened, and
-// before the first thread. Without it, only the standard streams count as given.
+// Records the descriptors that this process inherited. Call it before opening anything or starting
+// a thread. Without this call, only the standard streams count as inherited.
 void NoteGivenDescriptors();
 
-// The next exec closes all other descriptors. It may be called between fork and exec.
+// Marks all descriptors that were not inherited as close-on-exec. It is safe between fork and exec.
 void CloseOwnDescriptorsOnExec();
 
-// For a child, between vfork and exec: closes them now, except for `kept` and the standard streams.
+// Closes all descriptors that were not inherited, except `kept` and the standard streams. Call it
+// in a child, between vfork and exec.
 void CloseOwnDescriptors(int kept);
 
 // Warns that nothing reads the pipe that a background job has inherited. The warning goes to

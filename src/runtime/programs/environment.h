@@ -4,16 +4,16 @@
 #include <string_view>
 #include <vector>
 
-// Which variables a program inherits.
+// Controls which environment variables a child process inherits.
 
 namespace muster::runtime {
 
 // All variables of this process, as NAME=VALUE.
 std::vector<std::string> WholeEnvironment();
 
-// For handlers, checks and other commands of users. It lacks a MUSTER_DATASTORE that holds a
-// password, because many programs print their environment when they fail. A command gets the
-// variable only if one of its `words` names it.
+// Returns the environment for handlers, health checks and other user commands. It omits a
+// MUSTER_DATASTORE that contains a password, because many programs print their environment when
+// they fail. A command still gets the variable if one of its `words` names it.
 std::vector<std::string> EnvironmentOfCommand(const std::vector<std::string>& words);
 
 // Whether EnvironmentOfCommand() withholds the variable from this command.
@@ -22,7 +22,7 @@ inline constexpr char kDatastoreWithheld[] =
     "MUSTER_DATASTORE contains a password, so a command inherits it only if the text of the "
     "command names that variable";
 
-// Also for a text that is no valid URL of a datastore. In doubt, true.
+// Returns whether `url` may contain a password. It need not be a valid datastore URL.
 bool HoldsPassword(std::string_view url);
 
 }  // namespace muster::runtime

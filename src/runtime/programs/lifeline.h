@@ -16,12 +16,12 @@ class Lifeline {
   Lifeline(const Lifeline&) = delete;
   Lifeline& operator=(const Lifeline&) = delete;
 
-  // Call it before the child is made. Returns 0, or the system's error number.
+  // Creates the pipe; call it before forking. Returns 0 or an errno.
   int Open(int signal);
-  // `target`: a process, or a process group as a negative number. The child must call this itself,
-  // between fork and exec: the parent can be killed before it gets that far.
+  // Sets the signal's recipient: a process ID, or a negated process group ID. The child must call
+  // this itself, between fork and exec, because the parent could be killed before it does so.
   void Tie(pid_t target) const;
-  // No signal is sent any more.
+  // Closes the pipe without sending the signal.
   void Release();
 
  private:

@@ -15,17 +15,17 @@ namespace muster::runtime {
 // queue of systemd is full, the messages wait here, in order.
 class NotifySocket {
  public:
-  // `name`: as in $NOTIFY_SOCKET, where a leading '@' means an abstract socket. Without a valid
-  // name, all messages are dropped.
+  // `name` has the format of $NOTIFY_SOCKET, where a leading '@' means an abstract socket. If it is
+  // invalid, all messages are dropped.
   NotifySocket(uv_loop_t* loop, std::string name) : name_(std::move(name)), retry_(loop) {}
   ~NotifySocket() { Close(); }
 
-  // $NOTIFY_SOCKET. Empty: no service manager listens.
+  // Returns $NOTIFY_SOCKET, or an empty string if there is no service manager.
   static std::string NameOfManager();
 
-  // `files` travel with the message, and are closed here.
+  // Sends `text` with the descriptors in `files`, and takes ownership of them.
   void Send(std::string text, std::vector<int> files = {});
-  // Drops what still waits.
+  // Discards all unsent messages.
   void Close();
 
  private:
@@ -33,7 +33,7 @@ class NotifySocket {
     std::string text;
     std::vector<int> files;
   };
-  // False: the queue is full.
+  // Returns false if the message must be retried, usually because systemd's queue is full.
   bool TrySend(const Message& message) const;
   void Flush();
   void DropFirst();

@@ -6,7 +6,7 @@
 
 namespace muster::runtime {
 
-// 0: unknown.
+// Returns the parent's process ID, or 0 if it is unknown.
 pid_t ParentOf(pid_t process);
 
 // The process groups of one command. Programs such as `timeout` create further groups, and Linux
@@ -19,13 +19,13 @@ class ProcessGroups {
   ProcessGroups(pid_t leader, pid_t session) : leader_(leader), session_(session) {}
 
   void Signal(int number);
-  // Also kills the groups that are created meanwhile.
+  // Sends SIGKILL to all groups, including those that are created during the call.
   void Kill();
   // Whether a group that was signalled still has a process.
   bool HasProcesses() const;
 
  private:
-  // Returns whether it has found a new group.
+  // Scans /proc for the command's groups. Returns whether it found a new one.
   bool Find();
   bool IsOfCommand(pid_t process) const;
 

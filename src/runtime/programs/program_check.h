@@ -11,13 +11,13 @@ namespace muster::runtime {
 inline constexpr int kProgramNotFound = 127;
 inline constexpr int kProgramNotRunnable = 126;
 
-// Why this user cannot run the program at this path. Unset: nothing speaks against it.
+// Returns why this user cannot execute `path`, or nullopt if no cause is found. Blocks on disk I/O.
 std::optional<Error> FindProgramFault(const std::string& path);
 
-// The same for the first word of a command: a name without a '/' is searched in $PATH.
+// Like FindProgramFault(), but searches $PATH if `name` contains no '/'.
 std::optional<Error> FindCommandFault(const std::string& name);
 
-// For the `errno` of starting a process.
+// Converts the errno of a failed process creation to an Error.
 Error SpawnError(int number);
 
 }  // namespace muster::runtime

@@ -9,8 +9,9 @@ namespace muster::runtime {
 // Whether this process runs in a restricted unit of systemd, such as tools/debian/muster.service.
 bool IsInSandbox();
 
-// The limit of that unit to which the command or the output of a failed program points, with the
-// line that lifts it. No error: there is none. The error quotes nothing of `text`.
+// Searches `text`, a failed program's command or output, for signs of a systemd sandbox
+// restriction. Returns that restriction and how to lift it, or an OK Error. The result never quotes
+// `text`.
 Error FindSandboxLimit(std::string_view text);
 
 }  // namespace muster::runtime
