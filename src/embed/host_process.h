@@ -4,9 +4,9 @@
 
 namespace muster::embed {
 
-// An error if a member would crash the program that has loaded this library: in libuv, which aborts
-// on a closed descriptor 0, 1 or 2, or without a pipe; or in a protobuf that is not the one for
-// which the library was built.
+// Returns an error if starting a member would crash the application that loaded this library. libuv
+// aborts if descriptor 0, 1 or 2 is closed, or if it cannot create a pipe. The application may also
+// export a different protobuf from the one that the library was built with.
 absl::Status CheckHostProcess();
 
 }  // namespace muster::embed

@@ -24,8 +24,9 @@
 
 namespace muster::embed {
 
-// A RunningMember on a thread of its own, and the queue of what it tells the program. Any other
-// thread may call any method. Once the member has stopped, errors are of the kind kCancelled.
+// The object behind a muster_node. It runs a RunningMember on a dedicated thread, so that the
+// application needs no event loop, and queues the member's events. Any thread other than the
+// member's may call any method. After the member has stopped, calls fail with kCancelled.
 class Node final : public std::enable_shared_from_this<Node>, private runtime::LogSink {
  public:
   static constexpr runtime::Mailbox<Notice>::Limits kQueue = {32'768, size_t{16} << 20};
@@ -33,13 +34,13 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   static absl::StatusOr<std::shared_ptr<Node>> Open(const std::vector<std::string>& settings);
   // Stops the member, and waits for its thread. Call it once.
   static void Close(std::shared_ptr<Node> node);
-  Node();  // only for Open()
+  Node();  // use Open() instead
 
   // Both run their argument on the member's thread, and wait for its result.
   absl::Status Call(const std::function<absl::Status(RunningMember&)>& command);
   absl::Status Await(const std::function<void(RunningMember&, RunningMember::Done)>& command);
   absl::Status Leave(int ms);
-  // Ends the member without a leave, and with it all calls that wait.
+  // Stops the member without leaving the cluster, and wakes all blocked calls.
   void Halt(const char* why);
   // Logs each warning only once, because a log event can make the application repeat its call.
   void WarnOfFilter(const std::string& warning);
@@ -64,9 +65,10 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   runtime::Mailbox<Notice> queue_;
   runtime::Guarded<std::optional<Error>> left_;  // the result of the leave
   runtime::LoopThread thread_;
-  std::unique_ptr<RunningMember> member_;     // only for that thread
-  std::vector<std::string> filter_warnings_;  // only for that thread
-  std::shared_ptr<Node> given_up_;            // itself, if that thread never ends
+  std::unique_ptr<RunningMember> member_;     // used only on `thread_`
+  std::vector<std::string> filter_warnings_;  // used only on `thread_`
+  // Keeps this object alive forever if Close() cannot join the thread.
+  std::shared_ptr<Node> given_up_;
 };
 
 }  // namespace muster::embed

@@ -8,7 +8,8 @@
 #include "src/embed/include/muster.h"
 #include "src/embed/views.h"
 
-// Turns views into the structs of muster.h. A result owns all that it points to.
+// Converts the structs of views.h into those of muster.h. A result owns all the memory that it
+// points to, and the caller must release it with FreeResult().
 
 namespace muster::embed {
 
@@ -20,15 +21,17 @@ const muster_event* const* MakeResult(const std::vector<Notice>& notices);
 const char* const* MakeResult(const std::vector<std::string>& texts);
 void FreeResult(const void* result);
 
-// The node that returned this list. Null: it has been closed, or the list is empty.
+// Returns the node that produced this list, or null if the node is closed or the list is empty.
 std::shared_ptr<Node> SourceOf(const muster_list& list);
 
-// `list` is a result. `tag` is a tag filter with an exact value, or null.
+// These implement muster_owner() and muster_owners(). The members in `list` must come from
+// MakeResult(). `tag` is a tag filter with an exact value, or null.
 const muster_member* OwnerIn(const muster_list& list, const char* key, const char* tag);
 size_t OwnersIn(const muster_list& list, const char* key, const char* tag,
                 const muster_member** owners, size_t count);
 
-// Returns the code. If the text is too long, the remedy stays whole. `error` may be null.
+// Returns the MUSTER_* code for `status`, and fills `error` unless it is null. If the message is
+// too long, its parts are truncated separately, so that the suggested fix is not lost.
 int FillError(const absl::Status& status, muster_error* error);
 
 }  // namespace muster::embed

@@ -21,36 +21,39 @@
 
 namespace muster::embed {
 
-// The owner of a Member inside a program, as RunningAgent is in an agent. Its commands are those of
-// muster.h. Use it only on the loop's thread, and destroy it when the loop has run out.
+// Owns the Member of an application that uses the library, as RunningAgent does in an agent, and
+// implements the commands of muster.h. Use it only on the event loop's thread, and destroy it only
+// after the loop has exited.
 class RunningMember {
  public:
   using Done = Waits::Done;
   struct Hooks {
+    // Delivers an event to the application.
     std::function<void(Notice notice)> tell;
-    // The result of the leave. The member then stops.
+    // Receives the result of a graceful leave, just before the member stops.
     std::function<void(const absl::Status& result)> on_left;
-    // It closes now. Give it no more commands; the `done` of earlier ones may never run.
+    // Called when the member begins to shut down. The owner must send no further commands, and the
+    // `done` callbacks of earlier ones may never run.
     std::function<void(const Error& why)> on_stop;
   };
 
   RunningMember(uv_loop_t* loop, Settings settings, member::StartKeys keys, Hooks hooks);
 
-  // Also after an error, only Stop() ends it.
+  // The caller must eventually call Stop(), even if Start() fails.
   absl::Status Start();
   void Stop(const Error& why);
-  // For a loop that will never run again.
+  // Closes the sockets directly. Use it only if the event loop will never run again.
   void CloseSockets() const { fork_guard_.CloseAll(); }
 
   const member::Member& member() const { return member_; }
 
   void AwaitReady(int ms, Done done);
   void Join(const std::string& host, int ms, Done done);
-  // `done` runs only if the leave fails or is late.
+  // `done` runs only if the leave times out. Otherwise Hooks::on_left receives the result.
   void Leave(int ms, Done done);
   void ReplaceKey(std::string key, bool is_forced, Done done);
   absl::Status SetTags(std::vector<std::string> tags);
-  // No status withdraws it. The others are as in muster_offer_with().
+  // Registers or updates a service, or withdraws it if `status` is unset. See muster_offer_with().
   absl::Status Offer(const std::string& service, const std::optional<std::string>& status,
                      const std::optional<std::string>& address = {},
                      const std::optional<std::vector<std::string>>& tags = {});

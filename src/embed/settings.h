@@ -13,14 +13,15 @@ namespace muster::embed {
 
 // The settings `key` and `key-secret`. At most one is set.
 struct GivenKeys {
-  std::string text;  // as in a key file
-  std::string path;  // of a file that is only read; it may be a link, and open to other users
+  std::string text;  // `key`, in the format of a key file
+  // `key-secret`: a file that is never written, and may be a symlink or readable by other users.
+  std::string path;
 };
 
-// The setting `events`: the types that the program wants in its queue.
+// The parsed `events` setting, which selects the event types that are queued for the application.
 class EventChoice {
  public:
-  // "none", or globs with commas between them, such as "member.*,log".
+  // Accepts "none" or comma-separated globs, such as "member.*,log".
   static absl::StatusOr<EventChoice> Parse(const std::string& text);
 
   bool Wants(const char* type) const;
@@ -29,20 +30,22 @@ class EventChoice {
   std::vector<std::string> globs_ = {"*"};
 };
 
+// The settings of a member, plus those that only the library has.
 struct Settings : member::Settings {
   static constexpr size_t kTextBytesMax = 4096;
 
-  size_t log_level = 0;  // in member::kLogLevels
+  size_t log_level = 0;  // an index into member::kLogLevels
   GivenKeys given_keys;
   EventChoice events;
 };
 
-// Each text is "KEY=VALUE", or a flag of the agent with its value. The agent's code checks the
-// values. Returns the first problem.
+// Parses and validates the settings of muster_open(), and returns the first error. Each text is
+// "KEY=VALUE", or an agent flag with its value.
 absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
                                       const member::HostFacts& host);
 
-// The given keys, or else the key file. Wipes the text. Waits for the disk.
+// Loads the encryption keys from `given`, or from the key file if none were given. It wipes
+// `given->text` from memory, and blocks on disk I/O.
 absl::StatusOr<member::StartKeys> TakeKeys(const member::KeySettings& settings, GivenKeys* given);
 
 }  // namespace muster::embed

@@ -15,12 +15,12 @@
 #include "src/member/model/service_directory.h"
 #include "src/wire/message.h"
 
-// What the program sees of a member. Each view is a copy, which any thread may own. Make them on
-// the member's loop.
+// Snapshots of a member's state for the application. Call these functions on the member's event
+// loop. Their results are copies, which can be passed to any thread.
 
 namespace muster::embed {
 
-// As muster_member.
+// A member or a service instance: the C++ form of muster_member.
 struct Peer {
   model::Rendezvous::Candidate candidate;
   std::string name = {};
@@ -32,37 +32,38 @@ struct Peer {
   bool is_self = false;
 };
 
-// As muster_list.
+// A list of members or service instances: the C++ form of muster_list.
 struct Roster {
   std::vector<Peer> peers;
-  std::string doubt;
+  std::string doubt;  // why the list may be stale, or empty
 };
 
-// As muster_event.
+// An event for the application: the C++ form of muster_event.
 struct Notice {
   const char* type = "";
   std::string detail = {};
-  std::string name = {};  // unless it is a user event
+  std::string name = {};  // unused for a user event, whose name is in `user`
   std::optional<Peer> peer = {};
   UserEventRef user = nullptr;
   int value = 0;
 
-  size_t bytes() const;  // about, for the limit of the queue
+  // Estimates the memory use, which counts toward the size limit of the event queue.
+  size_t bytes() const;
 };
 
 Roster MembersOf(const member::Member& member);
 Roster ServersOf(const member::Member& member, const std::string& service);
-// Without a name: all.
+// Returns the retained values with this name, or all of them if `name` is unset.
 std::vector<Notice> RetainedOf(const member::Member& member,
                                const std::optional<std::string>& name);
 
-// Unset: users do not see it.
+// These convert an event for the application. They return nullopt if it is internal.
 std::optional<Notice> NoticeOf(const core::Node& node, const core::Event& event);
 std::optional<Notice> NoticeOf(const core::Node& node, const core::EventReport& report);
 Notice NoticeOf(const core::Node& node, const model::ServiceChange& change);
 
 model::MemberSummary SummaryOf(const member::Member& member, TimePoint started);
-// "name=value"
+// Returns the member's counters, each as "name=value".
 std::vector<std::string> CountersOf(const member::Member& member);
 
 }  // namespace muster::embed

@@ -12,20 +12,23 @@
 
 namespace muster::embed {
 
-// Calls that wait for a state of the member. While there is none, it causes no wake-up.
+// Polls the conditions that blocking library calls wait for, so that the event loop itself never
+// blocks. Its timer runs only while a call is waiting. Use it only on the loop's thread.
 class Waits {
  public:
   static constexpr uint64_t kLookEveryMs = 10;
 
-  // Unset: go on waiting. If `is_late`, that means a plain time-out.
+  // Tests a condition, and returns the call's result, or nullopt to keep waiting. `is_late` means
+  // that the timeout has expired; nullopt then produces a generic timeout error.
   using Look = std::function<std::optional<absl::Status>(bool is_late)>;
   using Done = std::function<void(const absl::Status&)>;
 
   explicit Waits(uv_loop_t* loop) : timer_(loop) {}
 
-  // `done` may run within the call. Below 0, `ms` is no limit.
+  // Polls `look` for up to `ms` milliseconds, or forever if `ms` is negative, and passes the result
+  // to `done`. `done` may run before Add() returns.
   void Add(int ms, Look look, Done done);
-  // No `done` runs any more.
+  // Stops polling, without calling the pending `done` callbacks.
   void Close() { timer_.Close(); }
 
  private:
@@ -35,7 +38,7 @@ class Waits {
     Look look;
     Done done;
   };
-  // True: it is over.
+  // Tests the condition once. Returns true if the wait has ended and `done` was called.
   bool Try(const Wait& wait) const;
 
   runtime::Timer timer_;
