@@ -16,24 +16,25 @@
 
 namespace muster::member {
 
-// The port for user events, with one more promise: a retained value wins over those that were sent
-// before it, also if this member had not seen them yet.
+// Wraps the port for user events, so that a retained value that is set before the initial
+// synchronization still overrides older values that this member has not received yet.
 //
-// A value takes its version from the wall clock. That is not enough if a clock is wrong. So a value
-// is sent again if an earlier one replaces it before the member has caught up.
+// A value takes its version from the wall clock, so an older value can win if a clock is wrong. In
+// that case, this class sends the local value again. The owner must pass all event reports to
+// OnReports(), and call Close() at shutdown.
 class EarlyValues : public core::events::Port {
  public:
   struct Node {
     core::events::Port* port = nullptr;
     std::function<absl::Status(const std::function<void()>& command)> run;  // as Driver::Command
     std::function<bool()> has_all_values;
-    bool has_journal = false;  // then its owner calls Written() for each own event
+    bool has_journal = false;  // if true, the owner calls Written() for each local event
   };
   EarlyValues(uv_loop_t* loop, Node node) : node_(std::move(node)), timer_(loop) {}
 
-  // For an own value of an earlier run that has never met a member.
+  // Watches a local value, and resends it if an older one replaces it during the synchronization.
   void Defend(const UserEventRef& value) { early_[{value->name, value->key}] = {value}; }
-  // Sends an own value once more, as soon as there is room.
+  // Resends a local value as soon as flow control allows.
   void Repeat(const UserEventRef& value);
   void OnReports(const std::vector<core::EventReport>& reports, const HostId& self);
   void Close() { timer_.Close(); }
@@ -49,7 +50,7 @@ class EarlyValues : public core::events::Port {
  private:
   struct Early {
     UserEventRef value;
-    bool is_replaced = false;  // by an earlier one
+    bool is_replaced = false;  // an older value has replaced it, so it must be resent
   };
 
   void SendAgain();

@@ -30,7 +30,7 @@ class GracefulLeave {
   // Fails like Driver::Leave(). A second call during the wait does nothing.
   absl::Status Begin();
   bool has_begun() const { return !deadline_.is_never(); }
-  // Says that events are undelivered, if the node has begun to leave in spite of that.
+  // Returns a warning if the node began to leave with unconfirmed events, or else an empty string.
   const std::string& warning() const { return warning_; }
   void Close() { timer_.Close(); }
 

@@ -40,32 +40,32 @@
 
 namespace muster::member {
 
-// One member of a cluster, with all that other members expect of it: it has an identity and keys,
-// follows its host's address, answers their questions, and keeps the services. Its owner decides
-// what happens with events, and when the member ends.
+// One member of a cluster: the part that the agent and the library have in common. It manages the
+// identity, the encryption keys, the advertised address and the services, and responds to other
+// members. Its owner decides how events are handled and when the member stops.
 //
-// Use it only on the thread of its loop. Call Open(), Bind() and Start() in this order, before the
-// loop runs. At the end, also after an error, call Close(), and let the loop run out. Only then may
-// the member be destroyed.
+// Use it only on the thread of its event loop. Call Open(), Bind() and Start() in this order,
+// before the loop runs. At the end, even after an error, call Close(), and run the loop until it
+// exits. Only then may the member be destroyed.
 class Member {
  public:
-  // What the previous program of this process has left open, after a restart in place.
+  // The descriptors that this process kept open across the exec() of an in-place restart.
   struct Inherited {
-    int lock = -1;  // of the data folder; -1: it is no such restart
+    int lock = -1;  // the lock on the data directory; -1 after a normal start
     runtime::Driver::Sockets sockets = {};
   };
 
-  // What the member needs of its owner. Here and below, no function may be empty.
+  // The owner's callbacks. Neither these nor any other callback passed to Member may be empty.
   struct Hooks {
-    // User events: those of the last run, and what the node reports. It must not call the member.
+    // The saved state of user events, and the receiver of new ones, which must not call the member.
     core::events::Start user_events;
     std::function<void(const std::vector<core::EventReport>&)> on_event_reports;
-    // As in ServiceKeeper::Options.
+    // These two are passed on to ServiceKeeper::Options.
     std::function<void(const model::ServiceChange&)> on_service_change;
     std::function<void()> on_services_moved;
-    // The answer to `muster status --all`.
+    // Returns this member's response to `muster status --all`.
     std::function<model::MemberSummary()> summarize;
-    // Adds what only the owner knows.
+    // Adds the readiness inputs that only the owner has, such as the state of the datastore.
     std::function<void(standing::Facts*)> add_facts;
     std::function<standing::ClusterChange()> cluster_change = [] {
       return standing::ClusterChange();
@@ -75,19 +75,19 @@ class Member {
   // `loop` and `settings` must outlive the member.
   Member(uv_loop_t* loop, const Settings* settings, StartKeys keys, const Inherited& inherited);
 
-  // ---- The start ----
-  // Locks the data folder, and counts this start in the identity. Waits for the disk.
+  // ---- Startup ----
+  // Locks the data directory, and advances the epoch in the identity file. It blocks on disk I/O.
   absl::Status Open();
-  // Chooses the address, and catches up with a replacement of keys. Then calls `make_hooks`, and
-  // binds the sockets. If that works, all parts below exist.
+  // Chooses the address, and catches up with any key replacement that the member has missed. It
+  // then calls `make_hooks` and binds the sockets. On success, all components below exist.
   absl::Status Bind(const std::function<Hooks()>& make_hooks);
-  // From now on, each event of the node goes to `before`, then to the parts, then to `after`.
-  // Queries wait until the owner has opened queries().
+  // Begins to pass each node event to `before`, then to the components, and then to `after`.
+  // Incoming queries wait until the owner calls queries().Open().
   void Start(std::function<void(TimePoint now, const core::Event&)> before,
              std::function<void(const core::Event&)> after);
 
-  // ---- Parts ----
-  // Members, and the commands join, away and ping.
+  // ---- Components ----
+  // The driver provides the member list, and the commands join, away and ping.
   runtime::Driver& driver() const { return *driver_; }
   EarlyValues& user_events() const { return *user_events_; }
   ServiceKeeper& services() const { return *services_; }
@@ -96,35 +96,35 @@ class Member {
   DataOrigin& data_origin() const { return *data_origin_; }
   model::ClusterKeys& cluster_keys() const { return *cluster_keys_; }
   OwnKeys& own_keys() { return keys_; }
-  // The owner writes its own files there, too.
+  // The owner also uses this writer for its own files in the data directory.
   FolderWriter& folder() { return folder_; }
   OwnIdentity& identity() { return *identity_; }
-  // The advertised address that Bind() has chosen. The member can move on from it.
+  // Returns the address that Bind() chose. The advertised address can change later.
   const Address& first_address() const { return first_address_; }
 
-  // ---- How it stands (standing/README.md) ----
+  // ---- Readiness and self-checks (standing/README.md) ----
   standing::Facts facts() const;
   standing::Standing Judge() const;
   // Whether the `join` setting names another host than this one.
   bool has_seeds() const { return !settings_.seeds.empty() && !driver_->joins_only_itself(); }
 
-  // ---- Commands that change the identity: as in IdentityKeeper ----
+  // ---- Commands that change the identity file; see IdentityKeeper ----
   absl::Status ConfigureTags(const wire::Tags& tags) { return keeper_->ConfigureTags(tags); }
   absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& remove) {
     return keeper_->ChangeTags(set, remove, settings_.tags);
   }
-  // Writes the members and the identity now, so that the next run finds the cluster.
+  // Saves the member list and the identity now, so that the member can rejoin after a restart.
   void Save(FolderWriter::Done done);
 
-  // ---- The end ----
+  // ---- Shutdown ----
   GracefulLeave& leave() const { return *leave_; }
-  // It has left or was evicted, and is not merely away: the others do not expect it back.
+  // Whether the member has left or was evicted. It is false if the member is only away.
   bool has_said_goodbye() const { return has_said_goodbye_; }
-  // Ends the checks of services. Close() does it, too.
+  // Stops the health checks of services. Close() also does this.
   void CloseServices();
-  // Closes the sockets, calls `before_flush`, and writes what waits for the data folder. Without a
-  // leave before it, the others see a crash. clean == false: the disk hangs, so the loop will not
-  // end.
+  // Closes the sockets, calls `before_flush`, and flushes pending writes. Unless the member has
+  // left first, its peers see a crash. If `clean` is false, the disk hangs and the loop will not
+  // exit.
   void Close(std::function<void()> before_flush, std::function<void(bool clean)> closed);
 
  private:
@@ -155,7 +155,7 @@ class Member {
   std::unique_ptr<EarlyValues> user_events_;
   std::unique_ptr<GracefulLeave> leave_;
   standing::Refusals refusals_;
-  // facts() advances them, so that readiness that a caller has seen is never withdrawn by a sync.
+  // facts() updates these, so that a later synchronization cannot revoke reported readiness.
   mutable standing::Milestones milestones_;
   runtime::Timer milestone_timer_;
   std::function<void(standing::Facts*)> add_facts_;
@@ -163,7 +163,7 @@ class Member {
   bool has_said_goodbye_ = false;
 };
 
-// Why this event ends the member, as an error of three lines (common/start_failure.h).
+// Converts an event that stops the member into an error for the user (see common/start_failure.h).
 absl::Status StopReason(const core::Event& event);
 
 }  // namespace muster::member

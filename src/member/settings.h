@@ -20,55 +20,56 @@
 
 namespace muster::member {
 
-// A checked Config with all defaults. All paths are absolute.
+// A validated Config with all defaults applied. All paths are absolute.
 struct Settings {
   std::string name;
   std::string cluster;
   Address bind;
-  bool adds_ipv6 = false;  // no --bind: see runtime::Driver::Config
+  // Only set without --bind; see runtime::Driver::Config::adds_ipv6.
+  bool adds_ipv6 = false;
   Address advertise;
-  // Why `advertise` is unset. This state of the host can pass, so it is no mistake in the settings.
+  // Why `advertise` is unset. The host may get an address later, so this is not a settings error.
   absl::Status no_address;
   std::optional<AddressRule> address_rule;  // unset: the user has given the address
   std::vector<std::string> seeds;           // each a valid runtime::PeerTarget
   std::optional<Duration> join_timeout;     // unset: keep trying
   core::Profile profile = core::Profile::kLan;
   core::Options options;
-  int min_members = 1;  // with fewer, this host is not ready
+  int min_members = 1;  // the host is not ready while fewer members are up
   bool exit_if_isolated = false;
   wire::Tags tags;               // sorted
-  bool keeps_last_tags = false;  // neither flags nor config file speak of tags
-  std::string data_dir;          // empty: nothing is kept, and each start is a new member
+  bool keeps_last_tags = false;  // no tags are configured, so the saved ones are reused
+  std::string data_dir;          // if empty, nothing is saved, and each start is a new member
   KeySettings keys;
   std::vector<ServiceSettings> services;
-  bool serves_host = true;         // as in ServiceKeeper::Options
+  bool serves_host = true;         // false in the library; see ServiceKeeper::Options
   std::vector<std::string> notes;  // for the log: values that were chosen automatically
 };
 
-// Sets all but `data_dir`, `keys` and `services`, which the owner resolves with its own defaults.
-// Returns the first problem of each group of options. Errors have three lines, see
-// common/start_failure.h.
+// Validates `config` and fills `settings`, except for `data_dir`, `keys` and `services`, which the
+// owner resolves with its own defaults. Returns the first error in each group of options, in the
+// format of common/start_failure.h.
 std::vector<absl::Status> CheckSettings(const Config& config, const HostFacts& host,
                                         Settings* settings);
 
-// Three of those groups. They do not depend on the host.
+// These steps of CheckSettings() do not depend on the host, and can be called separately.
 absl::Status ResolveTags(const Config& config, Settings* settings);
 absl::Status ResolveJoin(const Config& config, Settings* settings);
 absl::Status ResolveTiming(const Config& config, Settings* settings);
 
-// The seeds that are no names.
+// Returns the seeds that are IP addresses, and skips host names and commands.
 std::vector<Address> SeedAddresses(const std::vector<std::string>& seeds);
 
-// ---- For the owner's own options ----
+// ---- Helpers for the options that the agent or the library adds ----
 
-inline constexpr size_t kListEntriesMax = 10'000;  // of an option that can be repeated
+inline constexpr size_t kListEntriesMax = 10'000;  // the most values of a repeatable option
 absl::Status CheckCount(const char* what, const char* flag, size_t count, size_t limit,
                         const char* remedy);
 absl::StatusOr<Duration> ParseTimeSetting(const char* flag, const std::string& value);
 inline constexpr std::array<const char*, 4> kLogLevels = {"debug", "info", "warning", "error"};
-// Its place in kLogLevels.
+// Returns the index of `value` in kLogLevels.
 absl::StatusOr<size_t> ParseLogLevel(const std::string& value);
-// An IP for use in a name or path. IPv6 colons are not allowed there.
+// Formats an IP for use in a name or path, with dashes instead of the colons of IPv6.
 std::string IpAsWord(const Address& address);
 
 }  // namespace muster::member

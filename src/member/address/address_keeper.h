@@ -15,23 +15,26 @@
 
 namespace muster::member {
 
-// Keeps the advertised address true while the agent runs: follows the host to a new one, or says
-// that it cannot (README.md).
+// Keeps the advertised address valid when the host's addresses change. It switches to a new address
+// if it can, and otherwise reports a fault (see README.md). The owner must call ChooseFirst() and
+// Start(), pass every node event to OnEvent(), and finally call Close().
 class AddressKeeper {
  public:
-  // `rule`: unset if the user has given the address. `former`: the members of the last run.
+  // `rule` is unset if the user has configured a fixed address. `former` has the addresses of the
+  // peers that were known before the restart.
   AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> seeds,
                 std::vector<Address> former)
       : rule_(std::move(rule)), peers_(std::move(seeds)), former_(std::move(former)) {}
 
-  // The address to start with. `configured` was chosen without the former members.
+  // Returns the address to advertise at startup. It can differ from `configured`, which was chosen
+  // without considering the routes to the former peers.
   absl::StatusOr<Address> ChooseFirst(const Address& configured);
   // `driver` must outlive Close().
   void Start(runtime::Driver* driver);
   void OnEvent(const core::Event& event);
   void Close();
 
-  // Has a finding while the host lacks the address that it advertises.
+  // Describes the fault if the host has lost its advertised address, and is empty otherwise.
   const core::Doubt& fault() const { return fault_; }
   bool never_had_address() const { return driver_ != nullptr && !has_had_address_; }
 
@@ -47,14 +50,16 @@ class AddressKeeper {
   void NoteWhetherGone(bool is_gone);
 
   const std::optional<AddressRule> rule_;
-  std::vector<Address> peers_;  // that were dialled, the latest first
+  std::vector<Address> peers_;  // seeds and other join targets, the latest first
   const std::vector<Address> former_;
-  runtime::Driver* driver_ = nullptr;  // null: nothing is watched
+  runtime::Driver* driver_ = nullptr;  // null unless addresses are being watched
   runtime::AddressWatch watch_;
   std::optional<runtime::Timer> timer_;
-  Address home_;  // with which the first member was met; unset until then
+  // The address that was advertised when the first peer appeared. It is unset until then.
+  Address home_;
   bool leads_to_peer_ = false;
-  bool has_had_address_ = false;  // behind a NAT, the host never has it
+  // Whether the host ever had the advertised address. Behind a NAT, it never does.
+  bool has_had_address_ = false;
   core::Doubt fault_;
 };
 

@@ -16,30 +16,32 @@
 
 namespace muster::member {
 
-// One line of members.jsonl, without its end. `saved_us`: when the file is written, or was.
+// Formats one line of members.jsonl, without the newline. `saved_us` is the Unix time at which the
+// file is written; the member's age is relative to it.
 std::string MemberLine(const wire::Update& member, int64_t saved_us);
-// Unset: the line is damaged.
+// Parses a line of members.jsonl. Returns nullopt if it is corrupt.
 std::optional<wire::Update> ReadMemberLine(std::string_view line, int64_t saved_us);
 
-// What the data folder knows of the other members.
+// The other members, as they were saved in the data directory before the restart.
 struct FormerMembers {
   std::vector<wire::Update> members;
-  std::vector<Address> other_peers;  // of the identity; none of `members` has them
+  std::vector<Address> other_peers;  // peers in the identity file that are not in `members`
 };
-// `peers`: those of the identity. It has none if it is new, or new to its cluster. Then the list
-// is not its own. Waits for the disk, and logs what cannot be read.
+// Reads members.jsonl, blocking on disk I/O, and logs any errors. `peers` comes from the identity
+// file. If it is empty, the host is new or has changed clusters, so the saved list is ignored.
 FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Address>& peers);
 
-// Keeps members.jsonl up to date.
+// Saves the member list in members.jsonl, so that a restarted member can rejoin its cluster. The
+// owner must pass every node event to OnEvent(). `folder` and `driver` must outlive this object.
 class MemberFile {
  public:
   using KeepPeers = std::function<void(std::vector<Address> peers)>;
-  // `keep_peers` gets the peers for the identity, with each version of the file.
+  // Before each save, `keep_peers` receives the peer addresses to store in the identity file.
   MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers);
 
   void OnEvent(const core::Event& event);
-  // For a stop or a restart. The time of the file tells how old its entries are, so it is written
-  // even without a change.
+  // Call this before a shutdown or restart. It rewrites the file even if nothing has changed,
+  // because the age of the entries is computed from the file's modification time.
   void Save();
 
  private:

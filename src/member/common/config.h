@@ -6,9 +6,10 @@
 
 namespace muster::member {
 
-// Where a [[service]] or a [[handler]] is written. `index` counts all of its kind, from 0.
+// The location of a [[service]] or [[handler]] table in the config files, for error messages.
+// `index` is its zero-based position among all tables of the same kind.
 struct TablePlace {
-  // "number 2", or "number 2 of /etc/muster/muster.d/web.toml"
+  // Returns a text such as "number 2" or "number 2 of /etc/muster/muster.d/web.toml".
   std::string Short(size_t index) const {
     return Number(index) + (is_in_folder ? " of " + file : "");
   }
@@ -19,8 +20,8 @@ struct TablePlace {
     return "number " + std::to_string(file.empty() ? index + 1 : number);
   }
 
-  std::string file;   // empty: it was not read from one
-  size_t number = 0;  // in that file, from 1
+  std::string file;   // empty if the table did not come from a file
+  size_t number = 0;  // the table's position in that file, starting at 1
   bool is_in_folder = false;
 
   friend bool operator==(const TablePlace&, const TablePlace&) = default;
@@ -41,8 +42,8 @@ struct ServiceConfig {
   friend bool operator==(const ServiceConfig&, const ServiceConfig&) = default;
 };
 
-// The options of a member as text, named by the flags of `muster agent`. ../settings.h says who
-// checks them. An empty text means "not given".
+// The unvalidated options of a member, named after the flags of `muster agent`. CheckSettings()
+// converts them into Settings. An empty string means that the option was not given.
 struct Config {
   std::string name;                 // --name
   std::string cluster = "default";  // --cluster

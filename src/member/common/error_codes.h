@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes that only a member knows. src/manual/errors.md explains each one.
+// The error codes of the member layer. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

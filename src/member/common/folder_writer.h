@@ -21,36 +21,36 @@
 
 namespace muster::member {
 
-// The one way to the data folder while the agent runs. One thread does all jobs, so the loop never
-// waits for the disk, and a disk that hangs holds up nothing else. Writes of the identity, of
-// services and of user events are urgent: they wait for no other job that waits, and long jobs give
-// way to them.
+// Performs the I/O on the data directory on one worker thread, so that a slow or hung disk does not
+// block the event loop. Writes of the identity, services and user events have priority: they go
+// ahead of other queued jobs, and long jobs yield to them.
 //
-// It knows the last outcome of each file. The log has one line when the first file begins to fail,
-// and one when all of them work again.
+// It records the result of each file's last write. It logs once when the first file begins to fail,
+// and once when all files have recovered.
 //
-// What a job uses must live until the loop has ended.
+// Call it only on the loop's thread. Everything that a job uses must live until the loop has
+// exited.
 class FolderWriter {
  public:
   enum File : uint8_t { kIdentity, kEvents, kHistory, kServices, kMembers, kServers, kFiles };
-  // By default, Flush() waits so long for each job.
+  // The default time that Flush() waits for each job.
   static constexpr uint64_t kPatienceMs = 1000;
 
   static constexpr uint64_t kSaveMs = 2000;
 
-  using Job = std::function<absl::Status()>;  // runs on the thread
+  using Job = std::function<absl::Status()>;  // runs on the worker thread
   using Done = std::function<void(const absl::Status& written)>;
 
-  // An empty path: there is no folder, and a KeptFile writes nothing.
+  // If `path` is empty, the member has no data directory, and a KeptFile writes nothing.
   FolderWriter(uv_loop_t* loop, std::string path);
 
   uv_loop_t* loop() const { return loop_; }
   const std::string& path() const { return state_.path; }
   const model::DataFolderState& state() const { return state_; }
 
-  // Runs `write`, and notes its outcome. `done` runs later, on the loop.
+  // Runs `write` on the worker thread, and records its result. `done` runs later, on the loop.
   void Write(File file, Job write, Done done);
-  // For other jobs, such as reads. `done` gets the result of `work`.
+  // Runs another kind of job, such as a read. `done` receives the result of `work` on the loop.
   template <typename Work, typename Take>
   void Run(Work work, Take done, runtime::Worker::Rank rank = runtime::Worker::kNormal) {
     const auto result = std::make_shared<std::optional<decltype(work())>>();
@@ -64,8 +64,8 @@ class FolderWriter {
   void Run(std::function<void()> work) {
     worker_.Push(std::move(work), [] {});
   }
-  // For the start, before the loop runs: waits for the result of `work`. Unset: the disk hangs, and
-  // `work` ends later on the thread. That can happen only after LimitWaits().
+  // Runs `work` and blocks until it returns, so use it only before the loop runs. After
+  // LimitWaits(), it returns nullopt if the disk hangs; `work` then finishes in the background.
   template <typename Work>
   auto Await(Work work) {
     using Result = std::optional<decltype(work())>;
@@ -73,26 +73,28 @@ class FolderWriter {
     const bool has_ended = AwaitJob([result, work = std::move(work)] { result->emplace(work()); });
     return has_ended ? std::move(*result) : Result();
   }
-  // From now on, Await() gives up on a job that gets no further for so long.
+  // Makes Await() give up on a job that makes no progress for `patience_ms`.
   void LimitWaits(uint64_t patience_ms) { wait_limit_ms_ = patience_ms; }
-  // For an outcome that is not that of Write().
+  // Records the result of a write that did not go through Write().
   void Note(File file, const absl::Status& written);
 
-  // Writes what waits for this file. `done` runs later, on the loop, at most after kSaveMs.
+  // Writes this file's pending changes. `done` runs later on the loop, with an error if the write
+  // fails or takes longer than kSaveMs.
   void Save(File file, Done done);
   const absl::Status& outcome(File file) const { return outcomes_[file]; }
 
-  // In each Flush() and Save(), `hurry` begins to write what waits for this file.
+  // Registers the callback with which Flush() and Save() start writing this file's pending changes.
   void OnFlush(File file, std::function<void()> hurry) { hurry_[file] = std::move(hurry); }
-  // Writes all that waits, for a restart or a stop. `flushed` runs later, on the loop, unless
-  // another Flush() begins first. clean == false: the disk hangs, so the loop will not end.
+  // Writes all pending changes before a restart or shutdown. `flushed` runs later on the loop,
+  // unless another Flush() begins first. If `clean` is false, the disk hangs and the loop will not
+  // exit.
   void Flush(std::function<void(bool clean)> flushed, uint64_t patience_ms = kPatienceMs);
 
  private:
   struct Saver {
     File file;
     uint64_t until_ms;
-    Done done;  // null: it has run
+    Done done;  // null once it has been called
   };
   struct Awaited;
   static runtime::Worker::Rank RankOf(File file);
@@ -117,22 +119,24 @@ class FolderWriter {
   runtime::Timer late_saves_{loop_, runtime::Timer::kBackground};
 };
 
-// Keeps one file of the data folder up to date, a whole version at a time. After an error, it tries
-// again every kPauseMs.
+// A snapshot file in the data directory. It combines bursts of changes into one write, and retries
+// a failed write every kPauseMs. The owner must call Save() after each change, and keep this object
+// alive until the loop has exited.
 class KeptFile {
  public:
-  // Between two versions of a list, and after an error.
+  // The minimum interval between two snapshots of a list, and the delay before a retry.
   static constexpr uint64_t kPauseMs = 5000;
 
   // `snapshot` runs on the loop, when it is time to write. Its job must own all that it reads.
   KeptFile(FolderWriter* folder, FolderWriter::File file,
            std::function<FolderWriter::Job()> snapshot);
 
-  // There is a new version. It does not delay the version that waits.
+  // Schedules a snapshot within `within_ms`. It never postpones one that is already scheduled.
   void Save(uint64_t within_ms);
-  // Writes a version now, even without a change.
+  // Writes a snapshot now, even if nothing has changed.
   void Write(FolderWriter::Done done = nullptr);
-  // A delay for a list about so many members: changes come in bursts, and long lists cost more.
+  // Returns the delay to pass to Save() for a list of this many members. It is long enough to
+  // collect a burst of changes, and grows with the list, because long lists cost more to write.
   uint64_t DelayFor(size_t members) const;
 
  private:
@@ -143,16 +147,16 @@ class KeptFile {
   const FolderWriter::File file_;
   const std::function<FolderWriter::Job()> snapshot_;
   runtime::Timer timer_;
-  uint64_t due_ms_ = kSaved;  // of the version that waits
+  uint64_t due_ms_ = kSaved;  // when the next snapshot is due; kSaved if none is pending
   uint64_t written_ms_ = 0;
-  int writes_ = 0;  // under way
+  int writes_ = 0;  // the number of writes in progress
 };
 
 struct SavedLines {
   std::vector<std::string> lines;  // none if there is no file
-  int64_t saved_us = 0;            // wall clock
+  int64_t saved_us = 0;            // the file's modification time, in Unix microseconds
 };
-// Waits for the disk.
+// Reads the non-blank lines of a file. It blocks on disk I/O.
 absl::StatusOr<SavedLines> ReadSavedLines(const std::string& path);
 
 }  // namespace muster::member

@@ -13,36 +13,38 @@
 
 namespace muster::member {
 
-// Writes a file that has some lines for each host. A short list is written whole. The changes of a
-// long one go to PATH.changes, until that has outgrown the list:
+// Creates the jobs that write a file with a few lines for each host. A short list is rewritten on
+// each save. To reduce I/O, changes to a long list are appended to the log PATH.changes instead,
+// until the log has outgrown the list. The log has this format:
 //
-//   base DIGEST    of the lines of PATH; without it, an older version has written PATH since
+//   base DIGEST    the digest of PATH; the log is ignored if PATH has been rewritten since
 //   host ID        the lines up to "end" replace those of that host
 //   end
 //
-// A long list takes several jobs, so that the loop never copies all of it at once.
+// A long list is split into several jobs, so that the event loop never copies all of it at once.
 class HostLines {
  public:
   static constexpr size_t kShortMax = 64;
   static constexpr size_t kHostsAtOnce = 2048;
   static constexpr size_t kChangesPerHost = 4;
 
-  // The lines of one host, each with its end. It runs on the thread, and owns what it reads.
+  // Returns one host's lines, each with its newline. It runs on the worker thread, so it must own
+  // the data that it reads.
   using Text = std::function<std::string()>;
   struct Source {
     std::function<std::vector<HostId>()> hosts;
-    std::function<Text(const HostId&)> text_of;  // null: that host has no lines
-    bool is_optional = false;                    // an empty list makes no new file
+    std::function<Text(const HostId&)> text_of;  // returns null if the host has no lines
+    bool is_optional = false;                    // if true, an empty list creates no file
   };
 
   HostLines(std::string path, Source source);
 
   void NoteChange(const HostId& host);
-  // The next version is written whole, so that older programs read all of it.
+  // Makes the next save rewrite the entire file, because older releases do not read the log.
   void WantWhole();
-  // Jobs must run in this order.
+  // Returns the next write job. The caller must run the jobs in the order of their creation.
   FolderWriter::Job NextJob();
-  // The present version needs another job.
+  // Whether the save in progress needs another job.
   bool has_more() const { return next_ < hosts_.size(); }
 
  private:
@@ -51,24 +53,25 @@ class HostLines {
   const Source source_;
   const std::shared_ptr<Disk> disk_;
   absl::btree_set<HostId> changed_;
-  size_t listed_ = 0;          // hosts in PATH; 0: the next version is whole
-  size_t changes_ = 0;         // in PATH.changes
-  std::vector<HostId> hosts_;  // of the present version
+  size_t listed_ = 0;          // the number of hosts in PATH; 0 forces a full rewrite
+  size_t changes_ = 0;         // the number of entries in PATH.changes
+  std::vector<HostId> hosts_;  // the hosts that the save in progress writes
   size_t next_ = 0;
 };
 
-// Keeps some such files up to date, which share one outcome.
+// Schedules the writes of a group of HostLines files, which FolderWriter treats as one file when it
+// reports errors. The owner must call NoteChange() whenever the lines of a host change.
 class KeptLists {
  public:
-  // `before` runs on the loop, ahead of each version.
+  // `before` runs on the event loop at the start of each save.
   KeptLists(
       FolderWriter* folder, FolderWriter::File file, std::vector<HostLines> lists,
       std::function<void()> before = [] {});
 
-  // `list`: its place in `lists`.
+  // Schedules a save within `within_ms`. `list` is an index into the constructor's `lists`.
   void NoteChange(size_t list, const HostId& host, uint64_t within_ms);
   uint64_t DelayFor(size_t members) const { return file_.DelayFor(members); }
-  // For a stop: begins to write all lists whole, at once.
+  // Immediately queues a full rewrite of all lists. Call it before a shutdown.
   void WriteWhole();
 
  private:
@@ -78,10 +81,12 @@ class KeptLists {
   std::vector<HostLines> lists_;
   const std::function<void()> before_;
   KeptFile file_;
-  uint64_t again_within_ms_ = 0;  // of a change during the present version; 0: there was none
+  // If a list changed during the save in progress, this is the delay of the next save; otherwise 0.
+  uint64_t again_within_ms_ = 0;
 };
 
-// Reads such a file with its changes. `host_of` finds the host of a line. Waits for the disk.
+// Reads a HostLines file and applies its change log. `host_of` returns the host that a line belongs
+// to. It blocks on disk I/O.
 absl::StatusOr<SavedLines> ReadHostLines(const std::string& path,
                                          const std::function<HostId(const std::string&)>& host_of);
 

@@ -14,7 +14,7 @@ namespace muster::member {
 // itself. With a loopback address it uses the subfolder "<IP>_<port>".
 std::string DefaultDataBase();
 
-// Where the agents of this host's services are: "/var/lib/muster" and "/run/muster".
+// Returns the directories of agents that run as system services: /var/lib/muster and /run/muster.
 std::vector<std::string> ServiceBases();
 
 // Where an agent puts its API socket if its data folder is read-only, in the subfolder
@@ -28,7 +28,8 @@ std::string FromUserFolder(const std::string& path);
 // A warning with its remedy if every user of this host can read or change this file, which holds a
 // secret. Otherwise empty.
 Error WarnOfOpenSecret(const std::string& path);
-// `command` changes the mode or the owner of that file. A read-only mount needs another remedy.
+// Returns the suggested fix for wrong permissions on a secret file: to run `command`, or, if the
+// file system is read-only, to remount or copy the file.
 std::string RemedyForSecret(const std::string& path, const std::string& command);
 
 // Reads a whole file. kNotFound: the file cannot be opened, with the cause from FileError().

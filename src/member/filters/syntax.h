@@ -11,7 +11,7 @@
 
 namespace muster::filters {
 
-// KEY, KEY=VALUE, !KEY or KEY!=VALUE. It points into the parsed text.
+// A parsed tag filter: KEY, KEY=VALUE, !KEY or KEY!=VALUE. The parsed text must outlive it.
 struct TagCondition {
   std::string_view key;
   std::optional<std::string_view> value = {};
@@ -30,12 +30,12 @@ std::vector<std::pair<std::string, std::string>> ReadServiceTags(
 // Splits a list of globs at each comma that is not between brackets.
 std::vector<std::string_view> SplitGlobs(std::string_view text);
 
-// What a glob is compared with.
+// The kind of name that a glob is matched against.
 enum class Names : uint8_t {
   kMembers,   // NAME or NAME~ID
   kServices,  // NAME or NAME:PORT; the filter is a list of globs
-  kEvents,    // also queries and cursors
-  kAny,       // in the event stream
+  kEvents,    // names of user events, queries and cursors
+  kAny,       // any name that can appear in the event stream
 };
 
 // Each returns a one-line warning if no valid tag or name can match, and otherwise an empty string.

@@ -8,12 +8,13 @@
 
 namespace muster::member {
 
-// Peers that are frozen or have no power delay a start by this time.
+// The timeout of GreetPeers(), and thus the longest time that unresponsive peers delay startup.
 inline constexpr Duration kGreetFor = Duration::Seconds(2);
 
-// Opens a stream to each peer, from the IP of `bind`, and closes it without a message. So
-// `credentials.on_used` learns which key each peer has in common with this agent, and a thief among
-// them gets no word in. Waits until a peer has used the key `awaited`, or all have answered.
+// Performs an encryption handshake with each peer, from the IP of `bind`, so that
+// `credentials.on_used` learns which key the peer shares with this agent. No messages are
+// exchanged, so a peer with a stolen key cannot inject any. It blocks until `awaited` is the
+// primary key, all connections have ended, or kGreetFor has passed.
 void GreetPeers(const seal::Credentials& credentials, const Address& bind,
                 const std::vector<Address>& peers, seal::KeyId awaited);
 

@@ -10,16 +10,18 @@ namespace muster::model {
 // Whether the agent can write its data folder.
 struct DataFolderState {
   std::string path;
-  Error error;      // of the last write
+  Error error;      // set while the last write of any file has failed
   TimePoint since;  // when writing began to fail
 };
 
-// A row of `muster doctor`.
+// The result of one diagnostic check, which `muster doctor` prints as a row.
 struct Finding {
   std::string name;
   std::string finding;
-  std::string remedy = {};  // set: something is wrong; later lines are the content of a file
-  bool is_wrong = false;    // also without a remedy
+  // The suggested fix, which implies a problem. Any lines after the first are the content of a
+  // file.
+  std::string remedy = {};
+  bool is_wrong = false;  // marks a problem even if `remedy` is empty
 };
 
 }  // namespace muster::model

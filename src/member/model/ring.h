@@ -10,16 +10,17 @@
 
 namespace muster::model {
 
-// A member or a server that can own keys, as hashes. It is the same for all keys.
+// The hashes of a member or service instance that can own shard keys. They do not depend on the
+// key, so callers can compute them once for many calls of FindOwners().
 struct RingPlace {
-  // `name` may end with the mark of a namesake, as in lists.
+  // Ignores the "~ID" suffix that distinguishes members with the same name.
   static RingPlace Of(std::string_view name, std::string_view zone, const Address& address);
 
   uint64_t name = 0, zone = 0, port = 0, address = 0;
 };
 
-// The indexes of the first `count` owners of the key; fewer if there are fewer names. Clients
-// compute the same from src/manual/owners.md, so the result must never change.
+// Returns the indexes in `places` of the key's first `count` owners, at most one for each name.
+// Clients implement the same algorithm from src/manual/owners.md, so the result must never change.
 std::vector<size_t> FindOwners(std::string_view key, absl::Span<const RingPlace> places,
                                size_t count);
 

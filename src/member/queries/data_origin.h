@@ -16,24 +16,27 @@
 
 namespace muster::member {
 
-// Tells other members where the events and values of this one come from, and asks them the same.
+// Exchanges with other members which cluster their stored events and values come from. After the
+// cluster name changes, an agent uses this to distinguish a rename from a move to another cluster.
+// The owner must forward membership changes, event reports and incoming questions.
 class DataOrigin {
  public:
-  // Accepts an invitation if it can. Returns the fields of the answer that concern the origin.
+  // Handles a question, including any invitation in it, and returns the origin fields of the
+  // response. DataOrigin fills in the other fields.
   using Keeper = std::function<OriginAnswer(const HostId& from, const OriginQuestion&)>;
 
-  // All three outlive all calls.
+  // The three arguments must remain valid for as long as this object is used.
   DataOrigin(Questions* questions, runtime::Driver* driver, const core::events::Port* events);
 
-  // For an owner with a journal. Without one, an origin is only kept in memory.
+  // An owner with a journal sets this to persist the origin, which is otherwise kept in memory.
   void SetKeeper(Keeper keeper) { keeper_ = std::move(keeper); }
-  // The stored data were archived, so this member counts as a new one.
+  // Call this after the stored data were archived. The member then reports itself as new.
   void BeginAnew() { had_values_ = was_member_ = false; }
 
-  // The members have changed.
+  // Call this when the member list changes, so that the first peer is recorded.
   void OnChange();
   void OnReports(const std::vector<core::EventReport>& reports);
-  // A question of another member. False: it is another kind of question.
+  // Responds to another member's question. Returns false if it is not an OriginQuestion.
   bool OnQuestion(const core::AskReport& report);
   void Ask(const std::vector<HostId>& members, const OriginQuestion& question, Duration patience,
            Questions::Done done);
@@ -47,7 +50,7 @@ class DataOrigin {
   Keeper keeper_;
   std::optional<Origin> in_memory_;
   bool was_member_;
-  bool had_values_;  // before it had a peer, other than those that it set while joining
+  bool had_values_;  // see OriginAnswer::had_values
   HostId first_peer_;
   uint64_t first_peers_epoch_ = 0;
 };

@@ -24,32 +24,36 @@
 
 namespace muster::member {
 
-// Asks members, and gives each query of others to one taker. README.md has the order.
+// Implements model::Queries. It sends this member's queries, and dispatches each incoming query to
+// one responder, in the order that README.md describes. The owner must pass the node's query
+// reports to OnReports(), call Open() when its responders are ready, and finally call Close().
 class QueryHub : public model::Queries {
  public:
   struct Options {
     uv_loop_t* loop = nullptr;
     core::asking::QueryPort* port = nullptr;
-    // Runs a command in which the port may be used. As runtime::Driver::Command.
+    // Runs a function that may use `port`; see runtime::Driver::Command.
     std::function<absl::Status(const std::function<void()>& command)> run;
     std::function<model::MemberSummary()> summary;
-    // They get a query in this order, before those of Serve(). They must live until Close().
+    // These are offered each query in order, before the callers of Serve(). They must live until
+    // Close().
     std::vector<QueryTaker*> takers = {};
   };
   explicit QueryHub(Options options);
 
-  // Adds one to Options::takers.
+  // Appends a responder to Options::takers.
   void AddTaker(QueryTaker* taker) { options_.takers.push_back(taker); }
 
-  // The reports of the node. They are handled in the next turn of the loop.
+  // Queues the node's reports, which are handled in the next iteration of the event loop.
   void OnReports(const std::vector<core::QueryReport>& reports);
 
-  // Begins to give queries to takers; earlier ones have waited. During `patience`, a query without
-  // a taker waits for a call of Serve().
+  // Starts dispatching queries, including those that arrived earlier. For the duration of
+  // `patience`, a query without a responder waits for a matching call of Serve().
   void Open(Duration patience);
-  // Fails all open queries of others with this detail, and new ones until the next Open().
+  // Fails all pending incoming queries with the message `detail`, and new ones until the next
+  // Open().
   void Suspend(const std::string& detail);
-  // No callback runs any more.
+  // Stops the hub. No callback runs afterwards.
   void Close();
 
   // ---- model::Queries ----
@@ -67,25 +71,25 @@ class QueryHub : public model::Queries {
     size_t open = 0;
     uint64_t last_turn = 0;  // when it last got a query
   };
-  // A query of others without an answer. Exactly one field is set.
+  // An incoming query that has no response yet. Exactly one field is set.
   struct Pending {
     std::optional<Incoming> waiting = {};
     QueryTaker* taker = nullptr;
     std::shared_ptr<Program> program = nullptr;
   };
 
-  // A handle that calls `end`, unless this object is gone by then.
+  // Returns a handle that calls `end` when it is released, unless this object was destroyed first.
   Handle MakeHandle(std::function<void()> end);
   void HandleReport(core::QueryReport report);
   void HandleQuery(Incoming query);
-  // Does nothing unless the query waits for a taker.
+  // Dispatches the query, if it is still waiting for a responder.
   void Offer(uint64_t id);
   void OfferAll();
   std::shared_ptr<Program> ChooseProgram(std::string_view name) const;
   void EndProgram(const std::shared_ptr<Program>& program);
-  // A copy, because an answer can lead to any call of this object.
+  // Returns a copy of the ids, because responding to a query can modify `pending_`.
   std::vector<uint64_t> PendingIds() const;
-  // False: the query was not pending.
+  // Returns false if the query was not pending.
   bool Remove(uint64_t id);
   void Finish(uint64_t id, core::QueryResult result);
   void Send(uint64_t id, core::QueryResult result);
@@ -94,13 +98,15 @@ class QueryHub : public model::Queries {
   runtime::PostQueue posts_;
   runtime::Timer patience_;
   bool is_open_ = false;
-  std::optional<std::string> suspension_;  // its detail
+  std::optional<std::string> suspension_;  // the message of Suspend(), while suspended
   std::map<uint64_t, std::shared_ptr<const Listener>> asked_;
   std::map<uint64_t, Pending> pending_;
   std::vector<std::shared_ptr<Program>> programs_;
   uint64_t turns_ = 0;
   Stats stats_;
-  std::shared_ptr<bool> life_ = std::make_shared<bool>();  // last: callbacks can own handles
+  // Handles use this to detect that the hub is gone. It is declared last so that it expires before
+  // the callbacks above are destroyed, because they can own handles.
+  std::shared_ptr<bool> life_ = std::make_shared<bool>();
 };
 
 }  // namespace muster::member

@@ -8,17 +8,19 @@
 
 namespace muster::member {
 
-// Answers some queries, for as long as the member runs.
+// A query responder that is registered for the lifetime of the member, such as the agent's
+// handlers. QueryHub calls it on the event loop, so it must not block.
 class QueryTaker {
  public:
-  // Takes kAnswered or kFailed. Without effect after the first time, and after Drop().
+  // Sends the result, which must be kAnswered or kFailed. A second call does nothing, and neither
+  // does a call after Drop().
   using Reply = std::function<void(core::QueryResult result)>;
 
   virtual ~QueryTaker() = default;
 
-  // False: the query is not for this taker. Otherwise it calls `reply`, now or later.
+  // Returns false to decline the query. Otherwise the responder must call `reply`, now or later.
   virtual bool Take(const model::Queries::Incoming& query, Reply reply) = 0;
-  // Nobody waits for the answer to a taken query any more.
+  // Cancels an accepted query, because its response is no longer needed.
   virtual void Drop(uint64_t id) = 0;
 };
 

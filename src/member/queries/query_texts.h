@@ -8,12 +8,12 @@
 
 namespace muster::member {
 
-// The answer to model::Queries::kSummary. These bytes travel between versions: only append fields.
+// Encodes the response to model::Queries::kSummary. Other releases read it, so only append fields.
 std::string EncodeSummary(const model::MemberSummary& summary);
-// Unset: the bytes are no summary.
+// Returns nullopt if `data` is not a valid summary.
 std::optional<model::MemberSummary> DecodeSummary(std::string_view data);
 
-// At most kQueryLabelBytesMax bytes of a text. It cuts no UTF-8 character in two.
+// Truncates `text` to at most kQueryLabelBytesMax bytes, without splitting a UTF-8 character.
 std::string CutToLabel(std::string_view text);
 
 }  // namespace muster::member

@@ -19,12 +19,14 @@
 
 namespace muster::member {
 
-// Puts a question to other members, and collects their answers. Also sends this agent's answers.
+// Sends internal requests ("questions") to other members and collects the responses, for key
+// rotation, diagnostics and cluster renames. It also sends this member's responses. Use it only on
+// the event loop's thread, pass the node's reports to OnReport(), and call Close() at shutdown.
 class Questions {
  public:
-  // Runs a command in which the port may be used. As runtime::Driver::Command.
+  // Runs a function that may use the port; see runtime::Driver::Command.
   using Run = std::function<absl::Status(const std::function<void()>& command)>;
-  // Calls the function of the port that asks the right members.
+  // Sends the request to the desired members through `port`, and returns the request's number.
   using Send = std::function<absl::StatusOr<uint64_t>(core::asking::Port& port)>;
   struct Answer {
     HostId from;
@@ -33,24 +35,24 @@ class Questions {
     int64_t unix_us = 0;  // the wall clock at that time
   };
   struct Answers {
-    absl::Status status;  // an error: nobody was asked
+    absl::Status status;  // an error means that the request was not sent
     std::vector<Answer> all = {};
     std::vector<HostId> missing = {};  // members that were up, but did not answer
   };
   using Done = std::function<void(const Answers&)>;
 
-  // `port` is that of the node's guest.
+  // `port` comes from core::asking::MakeGuest().
   Questions(uv_loop_t* loop, core::asking::Port* port, Run run);
 
-  // `done` runs on the loop, never within the call.
+  // Sends a request. `done` receives all responses later on the loop, never inside this call.
   void Ask(const Send& send, Done done);
-  // A report of the node: an answer, or the end of a question.
+  // Handles the node's report that a response has arrived or that a request has ended.
   void OnReport(const core::AskReport& report);
   void SendAnswer(uint64_t question, const std::string& text);
 
-  // Runs `call` in the next turn of the loop. The driver must not be called within a report.
+  // Defers `call` to the next loop iteration, because report handlers must not call the driver.
   void Post(std::function<void()> call) { posts_.Post(std::move(call)); }
-  // Callbacks that wait do not run any more.
+  // Discards the pending callbacks.
   void Close() { posts_.Close(); }
 
  private:
@@ -61,7 +63,8 @@ class Questions {
 
   core::asking::Port* const port_;
   const Run run_;
-  runtime::PostQueue posts_;           // outlives the rounds, whose callbacks can post at their end
+  // Declared before `rounds_`, whose callbacks can post while they are destroyed.
+  runtime::PostQueue posts_;
   LookupMap<uint64_t, Round> rounds_;  // by the number of the question
 };
 

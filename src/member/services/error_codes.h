@@ -3,7 +3,7 @@
 #include "src/base/error_codes.h"
 #include "src/model/error_codes.h"
 
-// The causes for which a service is refused. src/manual/errors.md explains each one.
+// The error codes for rejected service operations. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

@@ -23,8 +23,10 @@
 
 namespace muster::member {
 
-// Servers whose members are missing. If that may be a fault of Muster's own network, it asks the
-// servers themselves, and keeps those that accept a connection (DOUBT.md).
+// Fallback instances: service instances whose members are unreachable. If the fault may affect only
+// Muster's own traffic, this class probes the instances directly and keeps listing those that
+// accept a connection, so that load balancers do not lose working backends (see DOUBT.md). Use it
+// only on the event loop's thread, and call Close() before destroying it.
 class KeptServers {
  public:
   static constexpr size_t kAskedAtOnce = 64;
@@ -36,46 +38,48 @@ class KeptServers {
   static constexpr Duration kSyncPoll = Duration::Millis(100);
 
   struct Hooks {
-    // False if the lists of members and services tell what has become of the server.
+    // Returns true while the member and service lists do not show what happened to the instance.
     std::function<bool(const model::ServiceInstance&)> is_missing;
     // How many instances of this service are up.
     std::function<size_t(const std::string& name)> up;
     // Whether an instance of the same service, with the same tags and zone, has taken over.
     std::function<bool(const model::KeptServer&)> has_substitute;
-    // The agent has fetched the services of its peers since its start.
+    // Whether the agent has fetched the services of its peers since it started.
     std::function<bool()> is_synced;
-    // Further servers of the same change may be lost in the next turns of the loop.
+    // Whether a membership change is still being applied, so that more instances may be lost soon.
     std::function<bool()> is_changing;
-    // kept() has changed by itself.
+    // Called after a review of the tracked instances has changed kept().
     std::function<void()> changed;
-    // Each change of kept(), at once.
+    // Called immediately for each instance that enters or leaves kept().
     std::function<void(const model::KeptServer&, bool is_listed)> listed;
   };
   KeptServers(uv_loop_t* loop, Hooks hooks);
 
-  // The server was up until its member failed. `is_former`: or until this agent stopped; then
-  // it comes from SavedOf().
+  // Starts tracking an instance that was up until its member failed. If `is_former` is true, the
+  // instance was instead saved before this agent restarted; see SavedOf().
   void Lose(const model::KeptServer& server, bool is_former);
-  // Its member speaks for it again.
+  // Stops tracking an instance, because its member reports its status again.
   void Forget(const model::ServiceInstance& server);
-  // The state of this member may be different.
+  // Schedules a review of this member's instances. Call it when the member's state may have
+  // changed.
   void Look(const HostId& member);
-  // An instance of this service has changed.
+  // Schedules a review if one is needed. Call it when an instance of this service has changed.
   void LookAtService(const std::string& name);
 
   std::vector<model::KeptServer> kept() const;
-  // For the next run: the listed servers, and those that have a substitute, with the status kDown.
+  // Returns the member's instances to save for a restart: the listed ones, and the superseded ones,
+  // which are marked with the status kDown.
   std::vector<model::KeptServer> SavedOf(const HostId& member) const;
   uint64_t version() const { return version_; }
 
-  // This object must live until the next turn of the loop.
+  // Stops all probes. This object must live until the next iteration of the event loop.
   void Close();
 
  private:
   using Key = std::pair<HostId, model::ServiceKey>;
   struct Lost {
     model::KeptServer server;
-    TimePoint listed_at;  // last
+    TimePoint listed_at;  // when the instance was last listed
     TimePoint ask_at;
     bool is_former = false;
     bool is_listed = true;
@@ -84,18 +88,18 @@ class KeptServers {
   };
   static Key KeyOf(const model::ServiceInstance& server) { return {server.member, server.key()}; }
 
-  // Returns whether it was listed before.
+  // Returns whether the instance was listed before the call.
   bool SetListed(Lost* lost, bool is_listed);
   void ReviewIn(Duration delay);
   void Review();
-  // It has lost at least as many servers as are up.
+  // Whether the service has lost at least as many instances as are still up.
   bool IsDoubtful(const std::string& name) const;
-  // It is the only missing server of its service, and another instance has taken over.
+  // Whether this is the only missing instance of its service, and another one has taken over.
   bool IsSuperseded(TimePoint now, const Lost& lost);
   void BeginReview(TimePoint now);
   void Judge(TimePoint now, const Key& key);
   void Wake(const Key& key);
-  // Returns whether it was listed.
+  // Stops tracking the instance, and returns whether it was listed.
   bool Erase(const Key& key);
   void AskNext(runtime::PortProbe* probe);
   void TakeAnswers();
@@ -105,17 +109,17 @@ class KeptServers {
   runtime::Timer timer_;
   runtime::PostQueue posts_;
   std::map<Key, Lost> lost_;
-  // Lost servers of services that are in no doubt. Reviews pass them over.
+  // Lost instances of services that still have a majority of instances up. Reviews skip them.
   std::map<Key, Lost> resting_;
   std::deque<std::pair<TimePoint, Key>> rest_ends_;
   struct Count {
     size_t all = 0, resting = 0;
   };
   std::map<std::string, Count> counts_;  // by service
-  // A long review takes several turns of the loop.
+  // The position at which a long review resumes in a later loop iteration.
   std::optional<Key> reviewed_until_;
   TimePoint next_review_;
-  // One round of questions. Its answers count together, so that readers get one change.
+  // The current round of probes. Its results are applied together, so that clients see one change.
   std::vector<std::unique_ptr<runtime::PortProbe>> probes_;
   size_t asking_ = 0;
   std::map<Key, Address> unasked_;

@@ -11,14 +11,15 @@
 
 namespace muster::member {
 
-// The services of this host that an operator has taken out. A service stays here while its program
-// or its [[service]] is gone, so that it does not return by accident.
+// Records which local services are drained for maintenance. An entry remains even if the service's
+// application or [[service]] table disappears, so that the service does not receive traffic by
+// accident when it returns. The owner is responsible for saving state().
 class Maintenance {
  public:
   using Request = model::ServiceDirectory::MaintenanceOrder;
   struct State {
     std::map<model::ServiceKey, Request> services;
-    std::optional<std::string> of_all;  // the reason, while all services are out
+    std::optional<std::string> of_all;  // the reason, while all services are drained
   };
   static constexpr size_t kReasonMax = 80;  // bytes
   static constexpr size_t kServicesMax = 2 * model::ServiceDirectory::kPerHostMax;
@@ -28,18 +29,20 @@ class Maintenance {
 
   absl::Status Begin(const model::ServiceKey& key, Request request);
   void End(const model::ServiceKey& key) { state_.services.erase(key); }
-  // The service is a [[service]] now. True: that has ended its maintenance.
+  // Call this when the config file takes over a service. It ends the maintenance unless an operator
+  // began it, and returns true if it did so.
   bool EndUnlessByOperator(const model::ServiceKey& key);
-  // Without a reason, it ends. Single services stay as they are.
+  // Drains all services, or ends that if `reason` is unset. Per-service entries are not affected.
   absl::Status SetForAll(const std::optional<std::string>& reason);
 
   const State& state() const { return state_; }
   bool Covers(const model::ServiceKey& key) const {
     return state_.of_all || state_.services.contains(key);
   }
-  // A service that is down stays so: some readers fall back on those that drain.
+  // Marks `service` as draining if it is in maintenance. A service that is down stays down, because
+  // some clients fall back on draining instances.
   void Show(model::ServiceInstance* service) const;
-  // For `muster doctor`. It is no problem. Unset: nothing is in maintenance.
+  // Returns an informational row for `muster doctor`, or nullopt if nothing is in maintenance.
   std::optional<model::Finding> Row() const;
 
  private:

@@ -10,20 +10,22 @@
 
 namespace muster::member {
 
+// A local service that is down, as `muster doctor` reports it.
 struct DownService {
   std::string name;    // with its port
   std::string reason;  // as other members see it; can be empty
-  Error cause;         // what only this host knows; its fact and its remedy can be empty
+  Error cause;         // details that are not published to other members; can be empty
 };
 
-// `muster doctor` names so many, and counts the others.
+// `muster doctor` lists at most this many down services by name, and only counts the rest.
 inline constexpr size_t kDownServicesNamed = 5;
 
-// The row `services`. `named`: the first of the `down` services. `total`: all of this host.
+// Returns the `services` row of `muster doctor`. Of the `total` local services, `down` are down,
+// and `named` describes the first few of those.
 model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total);
 
-// For a host that has services with their own address, in a cluster of this level. `member` has
-// that level.
+// Returns a warning that services with their own address are not visible to all members, because
+// `member` supports only the protocol level `level`.
 model::Finding UnseenAddressesRow(const std::string& member, wire::Level level);
 
 // A note that `member` is too old for weights, so this host publishes none.

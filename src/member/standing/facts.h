@@ -13,51 +13,54 @@
 
 namespace muster::standing {
 
-// What a datastore shows of hosts that are no members here. Only fresh rows count.
+// Unjoined hosts: a summary of the recent datastore records of hosts that are not in the member
+// list. It lets a member distinguish being alone from being unable to reach its cluster.
 struct Sightings {
-  bool is_first_look = false;  // it has neither answered nor failed yet
-  bool is_unread = false;      // a server that has not been read in this run
-  bool is_unwritten = false;   // a server that has not accepted this host's row in this run
-  Error error = {};            // of a server that is unread or unwritten
+  bool is_first_look = false;  // the first read has neither succeeded nor failed yet
+  bool is_unread = false;      // the datastore server has not been read since startup
+  bool is_unwritten = false;   // the server has not accepted this host's record since startup
+  Error error = {};            // why the server could not be read or written
   size_t readable = 0;
-  size_t unreadable = 0;                 // written with another key
-  size_t keyless = 0;                    // written without a key, although this host requires one
-  std::vector<Address> addresses = {};   // of the readable rows
-  size_t refusing = 0;                   // readable rows whose host refuses connections
-  size_t failing = 0;                    // those for which a join has failed in another way
-  bool was_one_refreshed = false;        // a readable row, after `since`
-  TimePoint since = TimePoint::Never();  // when such rows were first seen
-  bool were_at_start = false;            // that was at the first look
+  size_t unreadable = 0;                 // records encrypted with a different key
+  size_t keyless = 0;                    // unencrypted records, if this host requires a key
+  std::vector<Address> addresses = {};   // the addresses in the readable records
+  size_t refusing = 0;                   // readable records whose host refuses connections
+  size_t failing = 0;                    // readable records with any other join failure
+  bool was_one_refreshed = false;        // a readable record was renewed after `since`
+  TimePoint since = TimePoint::Never();  // when records of unjoined hosts were first seen
+  bool were_at_start = false;            // the first read already found such records
 
   size_t count() const { return readable + unreadable + keyless; }
 };
 
-// What this run has reached once. It is never taken back.
+// The stages that the member has reached since it started. A flag is never cleared.
 struct Milestones {
-  bool was_ready = false;     // as far as the state is concerned
-  bool was_complete = false;  // it was synced, or alone
+  bool was_ready = false;     // its State has allowed it to be ready
+  bool was_complete = false;  // its State has been kSynced or kAlone
 };
 
 // The consequences of a change of the `cluster` setting. Each text is a sentence, or empty.
 struct ClusterChange {
   core::Doubt lost_name;  // the setting has vanished, and no peer has been reached since
   core::Doubt archived;   // stored data were archived, and only the operator knows if that is right
-  std::string note;       // does not fail the check
+  std::string note;       // informational; it does not fail the self-check
 };
 
-// What takes a walk over the members. Only Judge() reads it.
+// The inputs that only Judge() needs. They are separate from Facts, because collecting them scans
+// the member table.
 struct Details {
   std::string name;
-  std::string disagreement;    // names the peers whose list has differed for long
-  std::string failure;         // of the one failed member, if this one is alone
-  size_t not_back = 0;         // members of the last run
+  std::string disagreement;    // names the peers whose member list differs persistently
+  std::string failure;         // describes the only failed peer, if no other peer is alive
+  size_t not_back = 0;         // members known before the restart that have not reconnected
   bool is_first_host = false;  // `join` names only this member, and it knows no other
   ClusterChange cluster_change = {};
 };
 
-// All that is known of this member's place in its cluster, at one moment.
+// A snapshot of the inputs for readiness, self-checks and stale-list warnings. The rules are pure
+// functions of it, so they can be tested without a node. Member::facts() returns a complete one.
 struct Facts {
-  const char* self = "this agent";  // in texts
+  const char* self = "this agent";  // how messages refer to this member
   TimePoint now;
   Duration tolerance;
   size_t min_members = 1;
@@ -67,23 +70,24 @@ struct Facts {
   core::OwnState own;
   bool is_away = false;
   uint32_t notes = 0;        // bits of wire::Note
-  size_t up = 1;             // members that users see as up, with this one
+  size_t up = 1;             // members that users see as up, including this one
   bool has_company = false;  // another member is up, whether users see it or not
   core::Doubt address_fault;
-  bool never_had_address = false;  // the advertised one; that is normal behind a NAT
-  std::string address_remedy;      // set if its own settings keep peers from reaching it
-  core::Doubt silence;             // as core::Node::doubt
+  // The host has never had its advertised address, which is normal behind a NAT.
+  bool never_had_address = false;
+  std::string address_remedy;  // set if its own settings keep peers from reaching it
+  core::Doubt silence;         // set if it is isolated, or most members failed together
 
   core::JoinState join = core::JoinState::kAlone;
-  bool was_member = false;  // in its last run
+  bool was_member = false;  // it had peers before the restart
   bool dials_seeds = true;  // false: it is joining only through a datastore or a saved address
   Error join_error;
-  Error key_refusal;      // of a host that it expects
-  Error command_refusal;  // of a peer that a command has named
+  Error key_refusal;      // an encryption key mismatch with an expected peer
+  Error command_refusal;  // why a peer rejected the last join command
   Sightings rows;
   Milestones milestones;
 
-  // Unset: this member does not keep them.
+  // The latest evidence that each list is synchronized. It is unset if the member has no such list.
   std::optional<core::Proof> services;
   std::optional<core::Proof> events;
 
@@ -92,13 +96,15 @@ struct Facts {
   bool is_joining_first() const {
     return join == core::JoinState::kJoining && dials_seeds && !was_member;
   }
-  // So long a claim may go without evidence.
+  // Returns how long a self-check may go without confirmation from a peer before it fails.
   Duration patience() const;
-  // Whether evidence was due for that long, and the last one is older.
+  // Whether a confirmation has been expected for patience(), and the last one, at the time
+  // `evidence`, is at least that old.
   bool IsOverdue(TimePoint evidence) const;
 };
 
-// As far as the node knows. While all is well, FactsOf() allocates nothing and walks no table.
+// These fill in the fields that the node knows, and the caller adds the rest. In a healthy cluster,
+// FactsOf() neither allocates nor scans a table.
 Facts FactsOf(const core::Node& node, TimePoint now);
 Details DetailsOf(const core::Node& node, TimePoint now);
 

@@ -8,19 +8,19 @@
 
 namespace muster::standing {
 
-// Why this list may be wrong.
+// Returns the reason why this list may be stale or incomplete.
 core::Doubt ListDoubt(const Facts& facts, List list);
-// The part of it that concerns every answer: the member is not in touch with its cluster.
+// Returns only the warning that applies to all lists: the member has no contact with its cluster.
 core::Doubt GeneralDoubt(const Facts& facts);
 
-// ---- Causes of a doubt that are also findings ----
-// The text for ObstacleOf().
+// ---- Warnings that are also reported as failed self-checks ----
+// Returns the warning that describes the result of ObstacleOf().
 core::Doubt Exclusion(const Facts& facts);
-// Set if the datastore record of another host has the address that `self` advertises.
+// Returns a warning if another host's datastore record has the address that `self` advertises.
 core::Doubt SharedAddress(const char* self, const Address& advertised, const Sightings& rows);
-// The text for IsUnconfirmed().
+// Returns a warning if IsUnconfirmed() is true.
 core::Doubt LackOfEvidence(const Facts& facts, List list);
-// The text for IsSyncAbandoned().
+// Returns a warning if IsSyncAbandoned() is true.
 core::Doubt AbandonedSync(const Facts& facts);
 
 }  // namespace muster::standing

@@ -11,22 +11,23 @@
 
 namespace muster::standing {
 
-// Whether the two sides do not have the same key.
+// Whether `error` means that two members have different encryption keys, or only one uses a key.
 bool IsAboutKey(const Error& error);
 
-// Remembers the attempts to join that have failed. The next result from an address replaces the
-// previous one.
+// Remembers the latest failed join attempt for each address, so that the self-checks can explain
+// why a member has no peers. The owner must pass every node event to OnEvent().
 class Refusals {
  public:
   void OnEvent(const core::Event& event, const HostId& self);
-  // Sets the two refusals, and the results in `rows`. The other facts must be set already.
-  // `is_seed` says whether the `join` setting names an address.
+  // Sets `key_refusal`, `command_refusal` and the failure counts of `rows` in `facts`, whose other
+  // fields must already be set. `is_seed` returns whether the `join` setting lists an address.
   void AddTo(Facts* facts, const core::Node& node,
              const std::function<bool(const Address&)>& is_seed) const;
 
  private:
-  std::map<Address, Error> failures_;  // of the attempts that no command has asked for
-  Error of_command_;                   // it ends when another member changes
+  std::map<Address, Error> failures_;  // the errors of automatic join attempts
+  // The rejection of the last join command. A successful join or a change of a peer clears it.
+  Error of_command_;
 };
 
 }  // namespace muster::standing

@@ -11,7 +11,7 @@
 
 namespace muster::standing {
 
-// What "ok" claims. Users see these names.
+// The names of the self-checks ("claims") that must pass for the status "ok". Users see them.
 inline constexpr std::string_view kJoinedClaim = "joined";
 inline constexpr std::string_view kReachableClaim = "reachable";
 inline constexpr std::string_view kMembersClaim = "members";
@@ -36,34 +36,36 @@ enum class Rank : uint8_t {
 // Whether a member with such a problem cannot know the state of other members.
 constexpr bool Separates(Rank rank) { return rank <= Rank::kPartitioned; }
 
-// Says for each problem whether one of the others explains it. Of two equal ones, the first is the
-// cause.
+// Returns for each problem whether it is a symptom of another one. Of two problems with the same
+// rank, only the first can be the cause.
 std::vector<bool> FindSymptoms(const std::vector<Rank>& problems);
 
-// A claim that is false, or has no recent evidence.
+// A self-check that has failed, or that no peer has confirmed recently.
 struct Finding {
   Rank rank = Rank::kLists;
   std::string_view claim;
   std::string label;  // a few words that never change, such as "isolated"
   std::string text;
   std::string remedy;
-  // Only "on probation", the notes and a differing peer are not. The API has other fields for them.
+  // If false, the finding is not listed as a fault. That applies to conditions such as probation,
+  // link notes and a differing peer, for which the API has separate fields.
   bool is_fault = true;
   bool is_symptom = false;     // an earlier finding explains it
-  bool concerns_lists = true;  // false: the fault does not prevent agreement
+  bool concerns_lists = true;  // if false, the fault does not affect PeerAgreement
 };
 
-// Whether the peers agree with this member.
+// Whether the peers have the same member list as this member.
 enum class Consensus : uint8_t {
   kNone,        // its lists are incomplete or have a fault, or a peer has differed for long
   kConverging,  // a peer differs at this moment, which is normal just after a change
   kFull,
 };
 
+// The readiness of a member and its failed self-checks, as Judge() computes them.
 struct Standing {
   State state = State::kAlone;
-  // Why balancers must not use this host. A finding alone is no reason: otherwise the last host of
-  // a cluster would lose its users.
+  // The reasons why load balancers must not use this host. A failed self-check alone is not one,
+  // because the last surviving host of a cluster would then receive no traffic.
   std::vector<std::string> not_ready;
   std::vector<Finding> findings;  // sorted by rank
   std::string remark;             // why it is alone, or that most members have failed; can be empty

@@ -12,7 +12,7 @@ namespace muster::standing {
 
 enum class List : uint8_t { kMembers, kServices, kValues };
 
-// From the worst to the best. A list has the first state that matches.
+// The states are ordered from worst to best. A list is in the first state whose condition holds.
 enum class State : uint8_t {
   kLockedOut,  // no peer yet, and an expected host has another key
   kJoining,    // the first join through the `join` setting has not succeeded
@@ -42,7 +42,7 @@ inline constexpr Duration kFirstSyncMax = Duration::Seconds(60);
 // The API shows these names.
 const char* StateName(State state);
 State StateOf(const Facts& facts, List list);
-// The state of the worst list.
+// Returns the worst state among the three lists.
 State StateOf(const Facts& facts);
 
 // ---- The reasons for kDegraded ----
@@ -52,18 +52,19 @@ bool IsUnconfirmed(const Facts& facts, List list);
 // All peers have stopped before this member had fetched their retained values.
 bool IsSyncAbandoned(const Facts& facts);
 
-// ---- What follows from the state ----
-// The list has all that can be known, although it may have a warning.
+// ---- Decisions based on the state ----
+// Whether the list is as complete as it can currently be. It may still have a warning.
 bool IsWhole(const Facts& facts, List list);
-// The list is incomplete, and a request should wait for it.
+// Whether the list is incomplete but expected soon, so that a request should wait for it.
 bool IsOnItsWay(const Facts& facts, List list);
-// A new member is not ready yet, because it is still searching or fetching.
+// Whether a new member is not ready yet, because it is still searching for peers or synchronizing.
 bool AwaitsFirstSync(const Facts& facts);
-// Each list was fetched from a peer, or there is no peer to fetch it from.
+// Whether each list was fetched from a peer, or there is no peer to fetch it from.
 bool HasAllLists(const Facts& facts);
-// It has waited long enough for a peer. A library member without `join` is then ready.
+// Whether the member has waited long enough for a peer. A library member without `join` is then
+// ready.
 bool HasWaitedAlone(const Facts& facts);
-// Returns facts.milestones, with those added that these facts show.
+// Returns facts.milestones, plus any milestones that the member has now reached.
 Milestones Advance(const Facts& facts);
 
 }  // namespace muster::standing
