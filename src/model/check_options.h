@@ -5,18 +5,19 @@
 
 namespace muster::model {
 
-// What a user adds to an HTTP check, as written. An empty text means "not given".
+// The unvalidated options of a health check. An empty string means that the option was not given.
 struct CheckOptions {
-  std::string host = {};     // for the Host header, and for the certificate
+  std::string host = {};     // the Host header, and the name that the certificate must match
   std::string ca = {};       // the path of a PEM file; from the API, the PEM text itself
-  std::string status = {};   // that the response must have
+  std::string status = {};   // the expected HTTP status
   bool is_insecure = false;  // the certificate is not verified
-  std::string timeout = {};  // a duration; also for other kinds of checks
+  std::string timeout = {};  // a duration; the only option that is not specific to HTTP
 
   friend bool operator==(const CheckOptions&, const CheckOptions&) = default;
 };
 
-// Who has described a check. It decides what the check may do, and how errors name its options.
+// Where a health check was defined. This determines what the check may do, and how error messages
+// spell its options.
 enum class CheckSource : uint8_t { kConfigFile, kCommandLine, kApi };
 
 }  // namespace muster::model

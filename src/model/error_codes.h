@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes for which a text is refused. src/manual/errors.md explains each one.
+// The error codes for invalid input. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

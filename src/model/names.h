@@ -10,7 +10,7 @@
 
 namespace muster::model {
 
-// In the order of tables and responses.
+// The member statuses, in the order in which tables and API responses list them.
 inline constexpr const char* kMemberStatuses[] = {"alive",  "suspect", "away",
                                                   "failed", "leaving", "left"};
 
@@ -18,12 +18,12 @@ constexpr bool IsUp(std::string_view status) { return status == "alive" || statu
 
 enum class ServiceStatus : uint8_t {
   kUp,
-  kDraining,  // it still answers, but wants no new clients
+  kDraining,  // it still responds, but should get no new clients
   kDown,
-  kUnknown,  // its member runs a later version, and says what this agent cannot read
+  kUnknown,  // a newer release has published a status that this one does not know
 };
 
-// By ServiceStatus.
+// The names of the statuses, indexed by ServiceStatus.
 inline constexpr std::array kServiceStatuses = {"up", "draining", "down", "unknown"};
 
 constexpr const char* ServiceStatusName(ServiceStatus status) {
@@ -37,7 +37,7 @@ constexpr std::optional<ServiceStatus> ParseServiceStatus(std::string_view name)
   return std::nullopt;
 }
 
-// Programs must also stop using a service whose status is unknown.
+// kUnknown maps to "service.down", because applications must stop using such a service too.
 constexpr const char* EventTypeOf(ServiceStatus status) {
   if (status == ServiceStatus::kUp) return "service.up";
   return status == ServiceStatus::kDraining ? "service.draining" : "service.down";
@@ -49,7 +49,7 @@ struct EventType {
   bool in_agent = true;
 };
 
-// In the order of the help.
+// All event types, in the order in which the help lists them.
 inline constexpr EventType kEventTypes[] = {
     {.name = "hello", .in_library = false},
     {"member.joined"},

@@ -15,7 +15,7 @@
 
 namespace muster::model {
 
-// The time between two checks of a service.
+// The limits of the interval between two health checks of a service.
 inline constexpr Duration kEveryMin = Duration::Millis(100);
 inline constexpr Duration kEveryMax = Duration::Seconds(3600);
 inline constexpr uint16_t kFailuresMax = 100;
@@ -24,25 +24,27 @@ inline constexpr uint16_t kWeightMax = 256;
 
 // What a user can set for a service, besides its name, port and tags.
 struct ServiceAttributes {
-  Address ip = {};  // as in ServiceKey
-  // "tcp" or "http:/PATH": the agent checks it, and it is down until a check succeeds. Empty: the
-  // caller says how it is.
+  Address ip = {};  // the service's own IP; unset if it uses its member's address
+  // The health check, such as "tcp" or "http:/PATH". The service is down until the check passes. If
+  // this is empty, the application that registers the service reports its status.
   std::string check = {};
   CheckOptions check_options = {};
   Duration every = Duration::Seconds(2);
-  uint16_t failures = 0;  // of checks in a row, until it is down; 0: the default
-  uint16_t weight = 0;    // for balancers; 0: none was given
+  uint16_t failures = 0;  // consecutive failed checks that mark it down; 0 for the default
+  uint16_t weight = 0;    // the load balancing weight; 0 if none was given
 };
 
-// "check-host", "--check-host" or "check_host". The saved files use the spelling of the API.
+// Spells a config key as `source` does: "check-host", "--check-host" or "check_host". The saved
+// files use the spelling of the API.
 std::string SpellKey(std::string_view key, CheckSource source);
 
-// One row of the table of attributes.
+// Describes one service attribute, so that the config file, the command line and the API share a
+// single definition.
 struct ServiceField {
   enum Subject : uint8_t { kService, kCheck };
   enum Setters : uint8_t { kConfigAndRun, kAlsoApi, kAlsoLibrary };
 
-  std::string_view key;  // in the config file
+  std::string_view key;  // the attribute's name in the config file
   // The member that holds the value. Its type selects the parser.
   std::variant<std::string ServiceAttributes::*, uint16_t ServiceAttributes::*,
                Duration ServiceAttributes::*, Address ServiceAttributes::*,
@@ -53,7 +55,8 @@ struct ServiceField {
   const char* since;  // the first version that has it; null if that is 0.9.0 or earlier
   const char* value;  // the value's name in the help text; empty for a switch
   const char* help;
-  // For a number: its upper limit, the fix for a bad value, and how much of that the error quotes.
+  // For a numeric attribute: its upper limit, the suggested fix for a bad value, and how many bytes
+  // of that value the error quotes.
   uint16_t max = 0;
   const char* remedy = "";
   size_t quoted_bytes = std::string::npos;
@@ -62,7 +65,7 @@ struct ServiceField {
   std::string json_key() const { return SpellKey(key, CheckSource::kApi); }
 };
 
-// The table, in the order of `muster run --help`.
+// Returns all attributes, in the order of `muster run --help`.
 std::span<const ServiceField> ServiceFields();
 
 // Parses the attributes that the object `values` has, and ignores its other keys. It parses those

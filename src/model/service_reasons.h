@@ -2,13 +2,13 @@
 
 namespace muster::model {
 
-// Why a service is down whose program may be well.
+// The reasons for a service that is down because of its member. The application may be healthy.
 inline constexpr char kMemberFailed[] = "the member failed";
 inline constexpr char kMemberAway[] = "the member is away";
 inline constexpr char kMemberLeft[] = "the member left";
 // Why a service is down before its first health check.
 inline constexpr char kUnchecked[] = "not checked yet";
-// Why a service is down that was taken from the list.
+// The reason for a service that is down because it was deregistered.
 inline constexpr char kServiceRemoved[] = "it was removed";
 // The prefixes of the last reason that `muster run` reports. The agent recognizes them, so they
 // must not change. A separate field would be rejected by agents before 0.14.0.
