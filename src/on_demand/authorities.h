@@ -1,7 +1,7 @@
-// Where the host keeps the certificates of the authorities that it trusts.
+// Finds the system's bundle of trusted CA certificates.
 //
-// A distribution's libcurl and GnuTLS know the place. Those in our archive run on all
-// distributions, so they do not.
+// A distribution's libcurl and GnuTLS have its path compiled in. The copies in the release archive
+// run on all distributions, so they must be given the path.
 
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// The path of a PEM file; null if the host has none.
+// Returns the path of the CA bundle, a PEM file, or null if the host has none.
 inline const char* AuthoritiesOfHost() {
   for (const char* const path : {
            "/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch

@@ -4,10 +4,11 @@
 
 namespace muster {
 
-// What the TLS clients of checks and of Redis share.
+// Code and messages that are shared by the TLS clients for health checks and for Redis.
 
-// GnuTLS looks at the key usage even if it verifies nothing else. Only its compatibility mode stops
-// that. That mode would also weaken the hello, so it begins with the server's certificate.
+// Disables the key usage check, which GnuTLS performs even if verification is off. Only the
+// compatibility mode skips it. That mode would also weaken the ClientHello, so a hook enables it
+// only when the server's certificate arrives.
 inline void IgnoreKeyUsage(gnutls_session_t client) {
   const auto begin = [](gnutls_session_t session, unsigned, unsigned, unsigned,
                         const gnutls_datum_t*) {
@@ -18,7 +19,7 @@ inline void IgnoreKeyUsage(gnutls_session_t client) {
                                      begin);
 }
 
-// Where GnuTLS refuses what OpenSSL accepts.
+// Error messages and fixes for servers that GnuTLS rejects although OpenSSL accepts them.
 inline constexpr char kKeyUsageFault[] =
     "the server's certificate lacks the key usage digitalSignature";
 inline constexpr char kKeyUsageRemedy[] =
