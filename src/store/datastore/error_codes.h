@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes of errors with a datastore. src/manual/errors.md explains each one.
+// The error codes of datastores. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 
@@ -11,7 +11,7 @@ inline constexpr ErrorCode kNoDatastore{"no_datastore", Kind::kFailedPreconditio
 inline constexpr ErrorCode kNoSuchRow{"no_such_row", Kind::kNotFound};
 inline constexpr ErrorCode kLibraryMissing{"library_missing", Kind::kFailedPrecondition};
 
-// The way to a server.
+// Errors while connecting to a server.
 inline constexpr ErrorCode kDatastoreRefuses{"datastore_refuses", Kind::kUnavailable};
 inline constexpr ErrorCode kDatastoreUnreachable{"datastore_unreachable", Kind::kUnavailable};
 inline constexpr ErrorCode kDatastoreSilent{"datastore_silent", Kind::kDeadlineExceeded};
@@ -22,7 +22,7 @@ inline constexpr ErrorCode kServerCertificate{"server_certificate", Kind::kFaile
 inline constexpr ErrorCode kClientCertificate{"client_certificate", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kNoRedisMaster{"no_redis_master", Kind::kFailedPrecondition};
 
-// The answers of a server.
+// Errors that a server returns.
 inline constexpr ErrorCode kDatastoreLogin{"datastore_login", Kind::kUnauthenticated};
 inline constexpr ErrorCode kRedisProtectedMode{"redis_protected_mode", Kind::kPermissionDenied};
 inline constexpr ErrorCode kPgHbaRejects{"pg_hba_rejects", Kind::kUnauthenticated};

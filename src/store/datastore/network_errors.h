@@ -8,37 +8,39 @@
 
 namespace muster::store {
 
-// Errors on the way to a server, for all back ends.
+// The connection errors that the datastore backends share.
 
-// For the `errno` of a connection to `ip`, which is empty if it is not known. `listen_setting` says
-// where the server listens, such as "bind in redis.conf". The kind is kUnavailable.
+// Converts the `errno` of a failed connection into an error of the kind kUnavailable. `ip` is empty
+// if it is unknown. `listen_setting`, such as "bind in redis.conf", appears in the suggested fix.
 Error ConnectError(int number, std::string_view ip, std::string_view listen_setting);
 
-// hiredis and libpq give only the words for an `errno`. Returns 0 if `text` has none that
-// ConnectError knows.
+// Recovers the `errno` from an error message, because hiredis and libpq report only text. Returns 0
+// if `text` contains none that ConnectError() knows.
 int ConnectErrnoIn(std::string_view text);
 
-// The server has closed or reset a connection.
+// Returns the error for a connection that the server has closed or reset.
 Error HungUpError(std::string fact);
 
-// Something answers, but not as Redis or PostgreSQL does.
+// Returns the error for a server that responds, but not in the Redis or PostgreSQL protocol.
 Error WrongServerError(std::string fact);
 
-// `library` is the name of its file.
+// Returns the error for a shared library that cannot be loaded. `library` is its file name, and
+// `package` is the Debian package that provides it.
 Error LibraryMissingError(std::string_view library, std::string_view package);
 
-// The errors of the hosts or addresses that one connection has tried.
+// Collects the errors of all hosts that one connection attempt has tried, to report them as one.
 class HostFailures {
  public:
   void Add(std::string host, const Error& error);
   bool empty() const { return failures_.empty(); }
-  // Says how each host has failed. The code and the remedy are those of the first host that has
-  // given a reason of its own, or else of the first host. The kind is that of the last host.
+  // Returns one error that lists the failures, and requires that there is at least one. The code
+  // and the fix come from the most informative failure: a server's rejection, then a network error,
+  // then a read-only standby. The kind is that of the last failure.
   Error Sum() const;
 
  private:
   struct Failure {
-    std::string host;  // empty if the error names it
+    std::string host;  // empty if the error already names the host
     Error error;
   };
   std::vector<Failure> failures_;

@@ -20,7 +20,7 @@ Error RedisAuthError(std::string_view reply);
 // Whether an error reply says that the keys of a command are in a slot that is migrating.
 bool IsRedisMigrationError(std::string_view reply);
 
-// Gives an error of RedisError or RedisAuthError the remedy for a sentinel.
+// Adapts the suggested fix in a RedisError() or RedisAuthError() to a Redis Sentinel.
 Error AsSentinelError(const Error& error);
 
 }  // namespace muster::store

@@ -13,7 +13,7 @@
 namespace muster::store {
 
 struct RedisHost {
-  std::string name;  // or an IP, without brackets
+  std::string name;  // a host name, or an IP without brackets
   uint16_t port = 0;
 
   // Parses host[:port] or [ipv6][:port]. Errors are those of BackEnd::parse.
@@ -24,10 +24,10 @@ struct RedisHost {
 };
 
 struct RedisLogin {
-  std::string user;      // empty: none
-  std::string password;  // empty: none
-  // "redis://WORD@host". redis-cli takes the word for the password, other clients for the user. It
-  // stands in `password`, and both readings are tried.
+  std::string user;      // empty if not given
+  std::string password;  // empty if not given
+  // True for "redis://WORD@host". redis-cli treats WORD as the password, but other clients treat it
+  // as the user. It is stored in `password`, and both interpretations are tried.
   bool may_be_user = false;
 
   friend bool operator==(const RedisLogin&, const RedisLogin&) = default;
@@ -41,7 +41,7 @@ struct RedisUrl {
   static constexpr size_t kSentinelsMax = 16;  // also the limit for cluster nodes
 
   std::vector<RedisHost> hosts;  // the server, nodes of a Redis Cluster, or the sentinels
-  std::string master;            // its name at the sentinels; empty without sentinels
+  std::string master;            // the master's name in Sentinel; empty without sentinels
   RedisLogin login;
   RedisLogin sentinel_login;
   int database = 0;
@@ -54,9 +54,9 @@ struct RedisUrl {
   static absl::StatusOr<RedisUrl> Parse(std::string_view text,
                                         const PathResolver& resolve = nullptr);
 
-  // A URL that Parse reads as this one.
+  // Formats the URL, including its passwords, so that Parse() can read it back.
   std::string Text() const;
-  // The same with "***" in place of each password.
+  // Formats the URL for display, with "***" in place of each password.
   std::string Shown() const;
 
   friend bool operator==(const RedisUrl&, const RedisUrl&) = default;

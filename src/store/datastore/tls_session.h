@@ -14,8 +14,8 @@ namespace muster::store {
 // The TLS parameters of a URL. They have the names and the meaning that libpq gives them.
 struct TlsSettings {
   std::string mode;          // sslmode: "verify-full" (also if empty), "verify-ca" or "require"
-  std::string authorities;   // sslrootcert; empty or "system": those of the system
-  std::string certificate;   // sslcert; empty: none
+  std::string authorities;   // sslrootcert; empty or "system" selects the system's CAs
+  std::string certificate;   // sslcert; empty without a client certificate
   std::string key;           // sslkey; empty: the file of `certificate` has the key too
   std::string key_password;  // sslpassword
 

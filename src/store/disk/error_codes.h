@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes of errors with the agent's own files. src/manual/errors.md explains each one.
+// The error codes for the agent's own files. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

@@ -8,23 +8,25 @@
 
 namespace muster::store {
 
-// The journals of other clusters, beside events.db. It never deletes one. No Journal may have its
-// file open during a change. All calls but PathOf() wait for the disk.
+// The journal archive. When a host moves to another cluster, its events.db is renamed to
+// events-of-CLUSTER.db, so that the data are neither shared nor deleted. The caller must close the
+// Journal before its file is moved. All methods except PathOf() block on disk I/O.
 class JournalShelf {
  public:
   explicit JournalShelf(std::string folder) : folder_(std::move(folder)) {}
 
   std::string PathOf(const std::string& cluster) const;
   bool Has(const std::string& cluster) const;
-  // Moves events.db to the shelf, as that of `cluster`. An earlier one gets a number.
+  // Archives events.db as the journal of `cluster`. An existing archive gets a numeric suffix.
   absl::Status SetAside(const std::string& cluster) const { return Shelve(cluster).status(); }
-  // The same. Then that of `wanted`, which must be there, becomes events.db.
+  // Archives events.db like SetAside(), and then restores the archive of `wanted`, which must
+  // exist.
   absl::Status Exchange(const std::string& cluster, const std::string& wanted) const;
-  // Gives an earlier journal of this cluster a number, and returns where it is now.
+  // Adds a numeric suffix to the existing archive of `cluster`, if any, and returns its new path.
   absl::StatusOr<std::string> MakeRoom(const std::string& cluster) const;
 
  private:
-  // Returns where an earlier journal of this cluster is now.
+  // Implements SetAside(), and returns the new path of the cluster's previous archive.
   absl::StatusOr<std::string> Shelve(const std::string& cluster) const;
 
   std::string folder_;

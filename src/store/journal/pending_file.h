@@ -17,11 +17,12 @@ class PendingFile {
  public:
   static constexpr char kSuffix[] = "-pending";
 
-  // The stamps of the two batches after which the file continues the journal without a hole. The
-  // batch after them contains all the remaining entries of the file.
+  // Ties this file to a state of the journal. The file continues the journal without a gap only if
+  // the journal's last batch has one of these two stamps. The batch after those two contains all
+  // the remaining entries of the file.
   struct Link {
-    uint64_t previous = 0;  // the last one that was written; 0: the journal is new
-    uint64_t delayed = 0;   // the one that is being written
+    uint64_t previous = 0;  // the last batch that was written; 0 if the journal is new
+    uint64_t delayed = 0;   // the batch that is being written
   };
 
   explicit PendingFile(const std::string& folder) : path_(folder + "/events.db" + kSuffix) {}
@@ -32,13 +33,13 @@ class PendingFile {
   absl::Status Append(const JournalBatch& batch, const Link& link, const JournalTime& now,
                       size_t bytes_max) const;
 
-  // Returns the entries after this place, with their senders and retained values. It stops at a
-  // partial or damaged batch. The result is empty if the file is missing, or is not linked to
-  // `stamp`, which is that of the journal's last batch.
+  // Returns the entries after the position `after`, with their senders and retained values. It
+  // stops at a partial or corrupt batch. The result is empty if the file is missing, or if its Link
+  // does not contain `stamp`, the stamp of the journal's last batch.
   absl::StatusOr<JournalBatch> Read(uint64_t stamp, const Sequence& after,
                                     const JournalTime& now) const;
 
-  // A file that remains is harmless, because Read() skips the entries that the journal has.
+  // Deletes the file. A failure is harmless, because Read() skips entries that the journal has.
   void Remove() const;
 
  private:
