@@ -2,13 +2,13 @@
 
 #include "src/base/error.h"
 
-// The causes that several layers know. src/manual/errors.md explains each one.
+// The error codes that several layers share. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 
 using Kind = absl::StatusCode;
 
-// General ones, for errors that have no finer code.
+// Generic codes, for errors that have no more specific one.
 inline constexpr ErrorCode kBadValue{"bad_value", Kind::kInvalidArgument};
 inline constexpr ErrorCode kNotFound{"not_found", Kind::kNotFound};
 inline constexpr ErrorCode kConflict{"conflict", Kind::kFailedPrecondition};
@@ -19,7 +19,7 @@ inline constexpr ErrorCode kTimedOut{"timed_out", Kind::kDeadlineExceeded};
 inline constexpr ErrorCode kDamaged{"damaged", Kind::kDataLoss};
 inline constexpr ErrorCode kFailed{"failed", Kind::kUnknown};
 
-// The system.
+// Errors from the operating system.
 inline constexpr ErrorCode kNoDescriptors{"no_descriptors", Kind::kUnavailable};
 inline constexpr ErrorCode kNoMemory{"no_memory", Kind::kUnavailable};
 inline constexpr ErrorCode kSystemError{"system_error", Kind::kUnavailable};
@@ -34,7 +34,7 @@ inline constexpr ErrorCode kFileTooLarge{"file_too_large", Kind::kInvalidArgumen
 inline constexpr ErrorCode kBadEncoding{"bad_encoding", Kind::kInvalidArgument};
 inline constexpr ErrorCode kSecretExposed{"secret_exposed", Kind::kPermissionDenied};
 
-// Addresses.
+// Errors about network addresses.
 inline constexpr ErrorCode kBadAddress{"bad_address", Kind::kInvalidArgument};
 inline constexpr ErrorCode kPortInUse{"port_in_use", Kind::kAlreadyExists};
 inline constexpr ErrorCode kPortForbidden{"port_forbidden", Kind::kPermissionDenied};
@@ -44,7 +44,7 @@ inline constexpr ErrorCode kNameUnknown{"name_unknown", Kind::kUnavailable};
 inline constexpr ErrorCode kNameServerSilent{"name_server_silent", Kind::kUnavailable};
 inline constexpr ErrorCode kOtherIpVersion{"other_ip_version", Kind::kUnavailable};
 
-// Joins.
+// Errors while joining a cluster.
 inline constexpr ErrorCode kPeerRefuses{"peer_refuses", Kind::kUnavailable};
 inline constexpr ErrorCode kPeerUnreachable{"peer_unreachable", Kind::kUnavailable};
 inline constexpr ErrorCode kPeerSilent{"peer_silent", Kind::kUnavailable};
@@ -64,7 +64,7 @@ inline constexpr ErrorCode kClusterFull{"cluster_full", Kind::kUnavailable};
 inline constexpr ErrorCode kJoinCommandFailed{"join_command_failed", Kind::kUnavailable};
 inline constexpr ErrorCode kJoinCommandOutput{"join_command_output", Kind::kUnavailable};
 
-// Keys.
+// Errors about encryption keys.
 inline constexpr ErrorCode kKeyMissing{"key_missing", Kind::kUnavailable};
 inline constexpr ErrorCode kKeyDiffers{"key_differs", Kind::kUnavailable};
 inline constexpr ErrorCode kPeerNotSealed{"peer_not_sealed", Kind::kUnavailable};
@@ -74,7 +74,7 @@ inline constexpr ErrorCode kNoSuchKey{"no_such_key", Kind::kNotFound};
 inline constexpr ErrorCode kKeyInUse{"key_in_use", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kTooManyKeys{"too_many_keys", Kind::kResourceExhausted};
 
-// The state of this agent, and of its members.
+// Errors caused by the state of this agent or of another member.
 inline constexpr ErrorCode kAgentStopping{"agent_stopping", Kind::kUnavailable};
 inline constexpr ErrorCode kAgentLeaving{"agent_leaving", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kOnProbation{"on_probation", Kind::kFailedPrecondition};
@@ -85,14 +85,14 @@ inline constexpr ErrorCode kNoIncarnation{"no_incarnation", Kind::kResourceExhau
 inline constexpr ErrorCode kEvicted{"evicted", Kind::kPermissionDenied};
 inline constexpr ErrorCode kIsolated{"isolated", Kind::kUnavailable};
 
-// Events.
+// Errors about user events.
 inline constexpr ErrorCode kBadEvent{"bad_event", Kind::kInvalidArgument};
 inline constexpr ErrorCode kPayloadTooLarge{"payload_too_large", Kind::kOutOfRange};
 inline constexpr ErrorCode kRetainedFull{"retained_full", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kMemberTooOld{"member_too_old", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kSendingTooFast{"sending_too_fast", Kind::kResourceExhausted};
 
-// The command line and the API.
+// Errors that the command line and the API share.
 inline constexpr ErrorCode kBadSetting{"bad_setting", Kind::kInvalidArgument};
 inline constexpr ErrorCode kNeedsSudo{"needs_sudo", Kind::kPermissionDenied};
 inline constexpr ErrorCode kNoSuchService{"no_such_service", Kind::kNotFound};

@@ -2,18 +2,18 @@
 
 #include "src/base/error_codes.h"
 
-// The causes that only commands know. src/manual/errors.md explains each one.
+// The error codes that only the commands use. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 
-// What the user wrote.
+// Errors in the user's input.
 inline constexpr ErrorCode kBadUsage{"bad_usage", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadConfigFile{"bad_config_file", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadTemplate{"bad_template", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadScenario{"bad_scenario", Kind::kInvalidArgument};
 inline constexpr ErrorCode kSimulationTooLarge{"simulation_too_large", Kind::kInvalidArgument};
 
-// The agent.
+// Errors in finding or using the agent.
 inline constexpr ErrorCode kNoAgent{"no_agent", Kind::kUnavailable};
 inline constexpr ErrorCode kSeveralAgents{"several_agents", Kind::kInvalidArgument};
 inline constexpr ErrorCode kStrangeAnswer{"strange_answer", Kind::kUnknown};
@@ -22,7 +22,7 @@ inline constexpr ErrorCode kEventsLost{"events_lost", Kind::kUnavailable};
 inline constexpr ErrorCode kAgentEnded{"agent_ended", Kind::kUnknown};
 inline constexpr ErrorCode kAgentHasProblem{"agent_has_problem", Kind::kNotFound};
 
-// The result.
+// Errors in the outcome of a command.
 inline constexpr ErrorCode kNotAsExpected{"not_as_expected", Kind::kNotFound};
 inline constexpr ErrorCode kNoReceipts{"no_receipts", Kind::kDeadlineExceeded};
 inline constexpr ErrorCode kNotAllAnswered{"not_all_answered", Kind::kUnknown};

@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes that checks of services know. src/manual/errors.md explains each one.
+// The error codes of health checks. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 

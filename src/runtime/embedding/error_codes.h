@@ -2,7 +2,7 @@
 
 #include "src/base/error_codes.h"
 
-// The causes that only a member inside another program knows. src/manual/errors.md explains each.
+// The error codes that only the library uses. src/manual/errors.md explains each one.
 
 namespace muster::errors {
 
