@@ -10,16 +10,16 @@
 namespace muster::model {
 namespace {
 
-std::vector<RingPlace> PlacesInFiveZones(int64_t members) {
-  std::vector<RingPlace> places(static_cast<size_t>(members));
+std::vector<OwnerCandidate> PlacesInFiveZones(int64_t members) {
+  std::vector<OwnerCandidate> places(static_cast<size_t>(members));
   for (size_t i = 0; i < places.size(); ++i)
-    places[i] = RingPlace::Of("cache-" + std::to_string(i), std::to_string(i % 5), Address());
+    places[i] = OwnerCandidate::Of("cache-" + std::to_string(i), std::to_string(i % 5), Address());
   return places;
 }
 
 // Arguments: members, replicas.
 void LookUp(benchmark::State& state) {
-  const std::vector<RingPlace> places = PlacesInFiveZones(state.range(0));
+  const std::vector<OwnerCandidate> places = PlacesInFiveZones(state.range(0));
   uint64_t key = 0;
   while (state.KeepRunning())
     benchmark::DoNotOptimize(
@@ -29,7 +29,7 @@ BENCHMARK(LookUp)->ArgsProduct({{10, 1000}, {1, 3}});
 
 // Each round is one key, with all members and without the last.
 void Spread(benchmark::State& state) {
-  const std::vector<RingPlace> places = PlacesInFiveZones(state.range(0));
+  const std::vector<OwnerCandidate> places = PlacesInFiveZones(state.range(0));
   const auto replicas = static_cast<size_t>(state.range(1));
   std::vector<double> held(places.size());
   double moved = 0, all = 0;

@@ -11,12 +11,12 @@ namespace {
 
 constexpr std::string_view kBetweenParts = "; ";
 
-struct OlderWords {
+struct LegacyErrorPattern {
   std::string_view words;
   ErrorCode code;
   std::string_view remedy;  // if the sentence has none
 };
-constexpr OlderWords kOlderJoinWords[] = {
+constexpr LegacyErrorPattern kOlderJoinWords[] = {
     {"this agent has no key", errors::kKeyMissing, ""},
     {"this is the agent's own address", errors::kOwnAddress,
      "name another host; the first host of a cluster joins nobody"},
@@ -44,9 +44,10 @@ Error ReadOlderError(const ErrorCode& code, std::string_view sentence) {
 }
 
 Error ReadOlderJoinError(std::string_view sentence) {
-  const OlderWords& known = *std::ranges::find_if(kOlderJoinWords, [&](const OlderWords& each) {
-    return sentence.find(each.words) != std::string_view::npos;
-  });
+  const LegacyErrorPattern& known =
+      *std::ranges::find_if(kOlderJoinWords, [&](const LegacyErrorPattern& each) {
+        return sentence.find(each.words) != std::string_view::npos;
+      });
   return ReadOlderError(known.code, sentence).OrTry(std::string(known.remedy));
 }
 

@@ -25,7 +25,7 @@ bool MayBeSecret(const std::string& word) {
 
 }  // namespace
 
-std::string AsTyped(const std::vector<std::string>& words) {
+std::string ShellCommandLine(const std::vector<std::string>& words) {
   std::string line;
   for (const std::string& word : words) line += (line.empty() ? "" : " ") + ShellWord(word);
   return line;
@@ -56,7 +56,7 @@ Sudo SudoFor(const CommandDef& command, const std::vector<OptionDef>& globals,
   words.insert(words.end(), sources.args.begin(), sources.args.end());
   const bool is_discreet =
       std::ranges::count(kDiscreetCommands, name) > 0 || std::ranges::any_of(words, MayBeSecret);
-  return {is_discreet ? kSameWithSudo : AsTyped(words),
+  return {is_discreet ? kSameWithSudo : ShellCommandLine(words),
           std::ranges::count(kOperatingCommands, name) == 0};
 }
 

@@ -13,7 +13,7 @@ namespace muster::cli {
 // typed, and must not contain secrets, because errors end up in logs.
 
 // Joins the words into a command line, with shell quoting where necessary.
-std::string AsTyped(const std::vector<std::string>& words);
+std::string ShellCommandLine(const std::vector<std::string>& words);
 
 // Returns whether `word` is a URL that may contain a password.
 bool IsSecretUrl(const std::string& word);

@@ -27,7 +27,7 @@ constexpr char kConsul[] = "from-consul.md";
 
 // The longest phrase wins, and then the first row whose command accepts the other arguments. A
 // command with --help gets no other arguments, because they can contain an encryption key.
-struct WrongCommand {
+struct CommandHint {
   const char* typed;
   const char* meant;  // empty: Muster has no such command
   const char* note = "";
@@ -42,7 +42,7 @@ constexpr char kRegisterNote[] = "use 'muster run', or a [[service]] table in th
 constexpr char kAwayNote[] = "'away' announces this host's downtime; 'maintenance' drains services";
 constexpr char kFailedNote[] = "'force-leave' is for members that have failed";
 
-constexpr WrongCommand kWrongCommands[] = {
+constexpr CommandHint kCommandHints[] = {
     {"list|ls|ps|nodes|node|hosts|peers|cluster", "members"},
     {"get|catalog", "members --help", "use 'muster members' or 'muster services'"},
     {"catalog datacenters", "status", "each datacenter is a separate cluster", kConsul},
@@ -134,14 +134,14 @@ constexpr WrongCommand kWrongCommands[] = {
 // The first matching row applies, regardless of the number of dashes. An equivalent that is a flag
 // must have the same effect, because it replaces the typed one; an empty one removes it. Anything
 // else is advice, and then no command line is suggested.
-struct WrongFlag {
+struct FlagHint {
   const char* typed;
   const char* equivalent;
   const char* commands = nullptr;  // null: all
   const char* page = nullptr;
 };
 
-constexpr WrongFlag kWrongFlags[] = {
+constexpr FlagHint kFlagHints[] = {
     {"state", "--status"},
     {"format", "-o"},
     {"json|yaml", "-o json"},
@@ -216,13 +216,13 @@ constexpr WrongFlag kWrongFlags[] = {
      "Muster has no equivalent", nullptr, kConsul},
 };
 
-struct WrongValue {
+struct ValueHint {
   const char* value_name;  // as in the help of the flag
   const char* typed;
   const char* meant;
 };
 
-constexpr WrongValue kWrongValues[] = {
+constexpr ValueHint kValueHints[] = {
     {"FORMAT", "text|plain|pretty", "table"},
     {"FORMAT", "yaml|yml", "json"},
     {"FORMAT", "ndjson", "jsonl"},
@@ -265,7 +265,7 @@ std::optional<std::string> EquivalentOf(const std::string& flag, std::string_vie
                                         const std::vector<OptionDef>& defs, Failure* failure) {
   const std::string word = flag.substr(std::min(flag.find_first_not_of('-'), flag.size()));
   const bool lacks_dash = FlagIn(defs, "--" + word) != nullptr;
-  for (const WrongFlag& row : kWrongFlags) {
+  for (const FlagHint& row : kFlagHints) {
     if (!IsOneOf(word, row.typed)) continue;
     if (row.commands != nullptr && !IsOneOf(command, row.commands)) continue;
     // Only a documented difference of this command overrides its own flag of the same name.
@@ -307,7 +307,7 @@ bool ReplaceFlags(const CommandDef& command, std::vector<OptionDef> defs, const 
   }
   for (size_t i = 1; i < line->size(); ++i) {
     const OptionDef* const def = FlagIn(defs, (*line)[i - 1]);
-    for (const auto& [name, typed, meant] : kWrongValues) {
+    for (const auto& [name, typed, meant] : kValueHints) {
       if (def == nullptr || def->value != name || !IsOneOf((*line)[i], typed)) continue;
       if (failure->what.empty())
         failure->what = absl::StrCat("bad value for ", def->flag(), ": '", (*line)[i], "'");
@@ -331,20 +331,20 @@ size_t PlaceOfCommand(const Args& args, const std::vector<OptionDef>& globals) {
 }
 
 // One way to read the words where the command stands.
-struct Reading {
+struct CommandMatch {
   size_t length = 0;                    // of the typed phrase
   const CommandDef* command = nullptr;  // null: Muster has none
-  const WrongCommand* row = nullptr;    // null: the name is right
+  const CommandHint* row = nullptr;     // null: the name is right
 };
 
-std::vector<Reading> ReadingsOf(std::span<const std::string> args,
-                                const std::vector<CommandDef>& commands) {
-  std::vector<Reading> readings;
-  readings.reserve(commands.size() + std::size(kWrongCommands));
+std::vector<CommandMatch> FindCommandMatches(std::span<const std::string> args,
+                                             const std::vector<CommandDef>& commands) {
+  std::vector<CommandMatch> readings;
+  readings.reserve(commands.size() + std::size(kCommandHints));
   for (const CommandDef& command : commands) {
     readings.push_back({MatchPhrase(args, command.text.name), &command});
   }
-  for (const WrongCommand& row : kWrongCommands) {
+  for (const CommandHint& row : kCommandHints) {
     if (*row.meant == '\0') readings.push_back({MatchPhrase(args, row.typed), nullptr, &row});
     for (const CommandDef& command : commands) {
       if (MatchPhrase(Parts(row.meant, ' '), command.text.name) == 0) continue;
@@ -352,12 +352,13 @@ std::vector<Reading> ReadingsOf(std::span<const std::string> args,
     }
   }
   size_t longest = 1;
-  for (const Reading& reading : readings) longest = std::max(longest, reading.length);
-  std::erase_if(readings, [longest](const Reading& reading) { return reading.length < longest; });
+  for (const CommandMatch& reading : readings) longest = std::max(longest, reading.length);
+  std::erase_if(readings,
+                [longest](const CommandMatch& reading) { return reading.length < longest; });
   return readings;
 }
 
-Failure FailureOfRow(std::string what, const WrongCommand& row, std::string remedy) {
+Failure FailureOfRow(std::string what, const CommandHint& row, std::string remedy) {
   Failure failure{errors::kBadUsage, std::move(what), row.note, std::move(remedy)};
   if (row.page != nullptr) failure.note = ManualLink(row.page);
   return failure;
@@ -380,7 +381,7 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
   std::ranges::transform(words, std::back_inserter(names), WithoutValue);
   const bool has_secret = std::any_of(words.begin(), words.end(), IsSecretUrl);
   std::optional<Failure> fallback;
-  for (const auto& [length, command, row] : ReadingsOf(names, commands)) {
+  for (const auto& [length, command, row] : FindCommandMatches(names, commands)) {
     const std::string typed = absl::StrJoin(std::span(names).first(length), " ");
     const std::string unknown = "unknown command '" + typed + "'";
     if (command == nullptr) return FailureOfRow(unknown, *row, "muster --help");
@@ -408,7 +409,7 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
     const bool is_complete = ReplaceFlags(*command, globals, others, &line, &hints, &failure);
     if (failure.what.empty()) continue;
     if (is_complete && names[length - 1] == words[length - 1] && !has_secret && accepts(line)) {
-      failure.remedy = "muster " + AsTyped(line);
+      failure.remedy = "muster " + ShellCommandLine(line);
       return failure;
     }
     failure.fact = absl::StrJoin(hints, "; ");

@@ -79,11 +79,11 @@ void TcpListener::Watch() {
   rest_.Stop();
   socket_.Watch(is_paused_ ? 0 : UV_READABLE, [](uv_poll_t* poll, int status, int) {
     auto* const self = static_cast<TcpListener*>(poll->data);
-    status < 0 ? self->RestFor(kAcceptAgainMs) : self->AcceptOne();
+    status < 0 ? self->PauseAcceptingFor(kAcceptAgainMs) : self->AcceptOne();
   });
 }
 
-void TcpListener::RestFor(uint64_t ms) {
+void TcpListener::PauseAcceptingFor(uint64_t ms) {
   socket_.Watch(0, nullptr);
   rest_.Start(ms, [this] { Watch(); });
 }
@@ -93,12 +93,13 @@ void TcpListener::AcceptOne() {
     const auto& idlest = *std::ranges::min_element(
         connections_, {}, [](const auto& connection) { return connection->renewed_ms; });
     const uint64_t idle_ms = uv_now(loop_) - idlest->renewed_ms;
-    if (idle_ms < limits_.crowded_idle_ms) return RestFor(limits_.crowded_idle_ms - idle_ms);
+    if (idle_ms < limits_.crowded_idle_ms)
+      return PauseAcceptingFor(limits_.crowded_idle_ms - idle_ms);
     Drop(idlest.get());
   }
   const int fd = accept4(socket_.fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (fd < 0) {
-    if (!MustWait() && errno != ECONNABORTED) RestFor(kAcceptAgainMs);
+    if (!MustWait() && errno != ECONNABORTED) PauseAcceptingFor(kAcceptAgainMs);
     return;
   }
   const int on = 1;

@@ -42,7 +42,7 @@ class TcpListener {
   struct Connection;
 
   void Watch();
-  void RestFor(uint64_t ms);
+  void PauseAcceptingFor(uint64_t ms);
   void AcceptOne();
   void Watch(Connection* connection);
   void Renew(Connection* connection);

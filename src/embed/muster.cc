@@ -177,7 +177,7 @@ int muster_fd(muster_node* node) { return node == nullptr ? -1 : node->node->fd(
 const muster_event* muster_next(muster_node* node, int ms) {
   const muster_event* event = nullptr;
   With(node, nullptr, [&](Node& open) {
-    if (const std::optional<Notice> notice = open.Next(ms)) event = MakeResult(*notice);
+    if (const std::optional<LibraryEvent> notice = open.Next(ms)) event = MakeResult(*notice);
     return absl::OkStatus();
   });
   return event;
@@ -255,7 +255,7 @@ const muster_event* const* muster_retained(muster_node* node, const char* name) 
   const muster_event* const* values = nullptr;
   With(node, nullptr, [&](Node& open) -> absl::Status {
     WarnOfName(open, filters::Names::kEvents, name);
-    std::vector<Notice> notices;
+    std::vector<LibraryEvent> notices;
     MUSTER_RETURN_IF_ERROR(Read(open, &notices, [name](const member::Member& member) {
       return RetainedOf(member, TextIfGiven(name));
     }));

@@ -54,7 +54,7 @@ absl::Status Node::Start(const std::vector<std::string>& texts) {
   MUSTER_ASSIGN_OR_RETURN(member::StartKeys keys, TakeKeys(settings.keys, &settings.given_keys));
   log_level_ = settings.events.Wants("log") ? settings.log_level : SIZE_MAX;
   RunningMember::Hooks hooks{
-      .tell = [this](Notice notice) { Tell(std::move(notice)); },
+      .tell = [this](LibraryEvent notice) { Tell(std::move(notice)); },
       .on_left = [this](const absl::Status& result) { left_.Exchange(Error::Of(result)); },
       .on_stop =
           [this](const Error& why) { thread_.Quit(why.WithKind(errors::Kind::kCancelled)); }};
@@ -116,7 +116,7 @@ absl::Status Node::Leave(int ms) {
   return left_.Get().value_or(Error::Of(status));
 }
 
-void Node::Tell(Notice notice, bool is_last) {
+void Node::Tell(LibraryEvent notice, bool is_last) {
   const size_t bytes = notice.bytes();
   queue_.Push(std::move(notice), bytes, is_last);
 }

@@ -29,7 +29,7 @@ namespace muster::embed {
 // member's may call any method. After the member has stopped, calls fail with kCancelled.
 class Node final : public std::enable_shared_from_this<Node>, private runtime::LogSink {
  public:
-  static constexpr runtime::Mailbox<Notice>::Limits kQueue = {32'768, size_t{16} << 20};
+  static constexpr runtime::Mailbox<LibraryEvent>::Limits kQueue = {32'768, size_t{16} << 20};
 
   static absl::StatusOr<std::shared_ptr<Node>> Open(const std::vector<std::string>& settings);
   // Stops the member, and waits for its thread. Call it once.
@@ -46,7 +46,9 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   void WarnOfFilter(const std::string& warning);
 
   int fd() const { return queue_.fd(); }
-  std::optional<Notice> Next(int ms) { return is_in_child() ? std::nullopt : queue_.Take(ms); }
+  std::optional<LibraryEvent> Next(int ms) {
+    return is_in_child() ? std::nullopt : queue_.Take(ms);
+  }
   uint64_t resets() const { return queue_.overflows(); }
 
  private:
@@ -54,7 +56,7 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   bool is_in_child() const { return getpid() != process_; }
   absl::Status Start(const std::vector<std::string>& texts);
   void Stop(const Error& why);
-  void Tell(Notice notice, bool is_last = false);
+  void Tell(LibraryEvent notice, bool is_last = false);
 
   // ---- runtime::LogSink ----
   bool Wants(runtime::LogLevel level) const override;
@@ -62,7 +64,7 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
 
   const pid_t process_ = getpid();
   std::atomic<size_t> log_level_ = 0;
-  runtime::Mailbox<Notice> queue_;
+  runtime::Mailbox<LibraryEvent> queue_;
   runtime::Guarded<std::optional<Error>> left_;  // the result of the leave
   runtime::LoopThread thread_;
   std::unique_ptr<RunningMember> member_;     // used only on `thread_`

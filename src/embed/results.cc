@@ -24,7 +24,7 @@ namespace muster::embed {
 namespace {
 
 // The parts below write their texts for the agent.
-std::string InOwnWords(const std::string& text) {
+std::string InLibraryWording(const std::string& text) {
   return absl::StrReplaceAll(text, {{"this agent", "this member"},
                                     {"the agent is stopping", "this member is stopping"},
                                     {"the agent's own", "the member's own"},
@@ -37,7 +37,7 @@ class Arena;
 struct Entry {
   muster_member shown;
   model::Rendezvous::Candidate candidate;
-  model::RingPlace place;
+  model::OwnerCandidate place;
   Arena* arena = nullptr;
 };
 
@@ -83,15 +83,15 @@ class Arena {
                .is_self = peer.is_self ? 1 : 0,
                .zone = Copy(peer.zone)},
               peer.candidate,
-              model::RingPlace::Of(peer.name, peer.zone, peer.address),
+              model::OwnerCandidate::Of(peer.name, peer.zone, peer.address),
               this};
     return &entry->shown;
   }
-  muster_event Copy(const Notice& notice) {
+  muster_event Copy(const LibraryEvent& notice) {
     const UserEvent* const user = notice.user.get();
     return {.type = notice.type,
             .member = notice.peer ? Copy(*notice.peer) : nullptr,
-            .detail = Copy(InOwnWords(notice.detail)),
+            .detail = Copy(InLibraryWording(notice.detail)),
             .name = Copy(user == nullptr ? notice.name : user->name),
             .key = user == nullptr ? "" : Copy(user->key),
             .payload = user == nullptr ? "" : Copy(user->payload),
@@ -166,18 +166,18 @@ const muster_list* MakeResult(const Roster& roster, const std::weak_ptr<Node>& s
     arena.source() = source;
     const muster_member** const at = arena.New<const muster_member*>(roster.peers.size() + 1);
     for (size_t i = 0; i < roster.peers.size(); ++i) at[i] = arena.Copy(roster.peers[i]);
-    *list = {roster.peers.size(), at, arena.Copy(InOwnWords(roster.doubt))};
+    *list = {roster.peers.size(), at, arena.Copy(InLibraryWording(roster.doubt))};
   });
 }
 
-const muster_event* MakeResult(const Notice& notice) {
+const muster_event* MakeResult(const LibraryEvent& notice) {
   return Make<muster_event>(
       1, [&notice](Arena& arena, muster_event* event) { *event = arena.Copy(notice); });
 }
 
-const muster_event* const* MakeResult(const std::vector<Notice>& notices) {
+const muster_event* const* MakeResult(const std::vector<LibraryEvent>& notices) {
   return Make<const muster_event*>(notices.size() + 1, [&](Arena& arena, const muster_event** at) {
-    for (const Notice& notice : notices) {
+    for (const LibraryEvent& notice : notices) {
       auto* const event = arena.New<muster_event>();
       *event = arena.Copy(notice);
       *at++ = event;
@@ -218,7 +218,7 @@ size_t OwnersIn(const muster_list& list, const char* key, const char* tag,
                 const muster_member** owners, size_t count) {
   std::vector<const muster_member*> candidates(list.at, list.at + list.count);
   std::erase_if(candidates, [tag](const muster_member* each) { return !CanOwn(*each, tag); });
-  std::vector<model::RingPlace> places(candidates.size());
+  std::vector<model::OwnerCandidate> places(candidates.size());
   std::ranges::transform(candidates, places.begin(), [](const muster_member* each) {
     return reinterpret_cast<const Entry*>(each)->place;
   });
@@ -233,7 +233,7 @@ int FillError(const absl::Status& status, muster_error* error) {
   Error parts = Error::Of(status);
   // Before the cut, which could leave a piece of a key.
   for (std::string* part : {&parts.what, &parts.fact, &parts.remedy})
-    *part = InOwnWords(HideSecrets(*part));
+    *part = InLibraryWording(HideSecrets(*part));
   constexpr size_t kRoom = sizeof error->text - sizeof "\n  \n  try: ";
   Shorten(&parts.remedy, kRoom / 2);
   Shorten(&parts.what, kRoom / 4);

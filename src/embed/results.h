@@ -16,8 +16,8 @@ namespace muster::embed {
 class Node;
 
 const muster_list* MakeResult(const Roster& roster, const std::weak_ptr<Node>& source = {});
-const muster_event* MakeResult(const Notice& notice);
-const muster_event* const* MakeResult(const std::vector<Notice>& notices);
+const muster_event* MakeResult(const LibraryEvent& notice);
+const muster_event* const* MakeResult(const std::vector<LibraryEvent>& notices);
 const char* const* MakeResult(const std::vector<std::string>& texts);
 void FreeResult(const void* result);
 

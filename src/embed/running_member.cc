@@ -108,16 +108,17 @@ absl::Status RunningMember::Start() {
         .user_events = {},
         .on_event_reports =
             [this](const auto& reports) {
-              for (const core::EventReport& report : reports) Tell(NoticeOf(node(), report));
+              for (const core::EventReport& report : reports) Tell(LibraryEventOf(node(), report));
             },
-        .on_service_change = [this](const auto& change) { Tell(NoticeOf(node(), change)); },
+        .on_service_change = [this](const auto& change) { Tell(LibraryEventOf(node(), change)); },
         .on_services_moved = [] {},
         .summarize = [this] { return SummaryOf(member_, started_); },
         .add_facts = [](standing::Facts* facts) { facts->self = "this member"; }};
   }));
   fork_guard_.Watch(&member_.driver(), member_.identity().folder.lock_fd());
-  member_.Start([this](TimePoint, const core::Event& event) { Tell(NoticeOf(node(), event)); },
-                [this](const core::Event& event) { OnEvent(event); });
+  member_.Start(
+      [this](TimePoint, const core::Event& event) { Tell(LibraryEventOf(node(), event)); },
+      [this](const core::Event& event) { OnEvent(event); });
   member_.queries().Open(Duration::Zero());
   for (const std::string& note : settings_.notes) {
     runtime::LogInfo(runtime::DetailLine("note", note));
@@ -134,7 +135,7 @@ void RunningMember::Stop(const Error& why) {
   member_.Close([] {}, [](bool) {});
 }
 
-void RunningMember::Tell(std::optional<Notice> notice) const {
+void RunningMember::Tell(std::optional<LibraryEvent> notice) const {
   if (notice && settings_.events.Wants(notice->type)) hooks_.tell(*std::move(notice));
 }
 

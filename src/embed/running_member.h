@@ -29,7 +29,7 @@ class RunningMember {
   using Done = Waits::Done;
   struct Hooks {
     // Delivers an event to the application.
-    std::function<void(Notice notice)> tell;
+    std::function<void(LibraryEvent notice)> tell;
     // Receives the result of a graceful leave, just before the member stops.
     std::function<void(const absl::Status& result)> on_left;
     // Called when the member begins to shut down. The owner must send no further commands, and the
@@ -61,7 +61,7 @@ class RunningMember {
 
  private:
   const core::Node& node() const { return member_.driver().node(); }
-  void Tell(std::optional<Notice> notice) const;
+  void Tell(std::optional<LibraryEvent> notice) const;
   void OnEvent(const core::Event& event);
 
   uv_loop_t* const loop_;

@@ -185,14 +185,14 @@ absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
   settings.data_dir = Absolute(config.data_dir);
   MUSTER_ASSIGN_OR_RETURN(settings.keys, member::ResolveKeys(config, settings.data_dir));
   MUSTER_ASSIGN_OR_RETURN(settings.log_level, member::ParseLogLevel(config.log_level));
-  MUSTER_ASSIGN_OR_RETURN(settings.events, EventChoice::Parse(config.events));
+  MUSTER_ASSIGN_OR_RETURN(settings.events, EventTypeFilter::Parse(config.events));
   settings.keys.is_in_memory = !config.key.empty() || !config.key_secret.empty();
   settings.given_keys = {std::move(config.key), config.key_secret};
   return settings;
 }
 
-absl::StatusOr<EventChoice> EventChoice::Parse(const std::string& text) {
-  EventChoice choice;
+absl::StatusOr<EventTypeFilter> EventTypeFilter::Parse(const std::string& text) {
+  EventTypeFilter choice;
   choice.globs_.clear();
   if (text == "none") return choice;
   for (const absl::string_view part : absl::StrSplit(text, ',')) {
@@ -207,7 +207,7 @@ absl::StatusOr<EventChoice> EventChoice::Parse(const std::string& text) {
   return choice;
 }
 
-bool EventChoice::Wants(const char* type) const {
+bool EventTypeFilter::Wants(const char* type) const {
   return std::ranges::any_of(
       globs_, [type](const std::string& glob) { return fnmatch(glob.c_str(), type, 0) == 0; });
 }

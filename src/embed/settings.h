@@ -19,10 +19,10 @@ struct GivenKeys {
 };
 
 // The parsed `events` setting, which selects the event types that are queued for the application.
-class EventChoice {
+class EventTypeFilter {
  public:
   // Accepts "none" or comma-separated globs, such as "member.*,log".
-  static absl::StatusOr<EventChoice> Parse(const std::string& text);
+  static absl::StatusOr<EventTypeFilter> Parse(const std::string& text);
 
   bool Wants(const char* type) const;
 
@@ -36,7 +36,7 @@ struct Settings : member::Settings {
 
   size_t log_level = 0;  // an index into member::kLogLevels
   GivenKeys given_keys;
-  EventChoice events;
+  EventTypeFilter events;
 };
 
 // Parses and validates the settings of muster_open(), and returns the first error. Each text is

@@ -50,7 +50,7 @@ Peer ServerOf(const core::Node& node, const model::ServiceInstance& service) {
   return server;
 }
 
-Notice UserNotice(const core::Node& node, const UserEventRef& event) {
+LibraryEvent UserLibraryEvent(const core::Node& node, const UserEventRef& event) {
   return {.type = "user", .peer = PeerOf(node, event->sender), .user = event};
 }
 
@@ -70,8 +70,8 @@ size_t UpCount(const core::Node& node) {
 
 }  // namespace
 
-size_t Notice::bytes() const {
-  size_t sum = sizeof(Notice) + detail.size() + (user == nullptr ? 0 : user->bytes());
+size_t LibraryEvent::bytes() const {
+  size_t sum = sizeof(LibraryEvent) + detail.size() + (user == nullptr ? 0 : user->bytes());
   if (!peer) return sum;
   for (const auto& tag : peer->tags) sum += sizeof tag + tag.first.size() + tag.second.size();
   return sum;
@@ -105,17 +105,18 @@ Roster ServersOf(const member::Member& member, const std::string& service) {
   return Sorted(std::move(roster));
 }
 
-std::vector<Notice> RetainedOf(const member::Member& member,
-                               const std::optional<std::string>& name) {
-  std::vector<Notice> values;
+std::vector<LibraryEvent> RetainedOf(const member::Member& member,
+                                     const std::optional<std::string>& name) {
+  std::vector<LibraryEvent> values;
   for (const UserEventRef& event : member.user_events().retained()) {
-    if (!name || event->name == *name) values.push_back(UserNotice(member.driver().node(), event));
+    if (!name || event->name == *name)
+      values.push_back(UserLibraryEvent(member.driver().node(), event));
   }
   return values;
 }
 
-std::optional<Notice> NoticeOf(const core::Node& node, const core::Event& event) {
-  Notice notice{core::EventTypeName(event.type), event.detail};
+std::optional<LibraryEvent> LibraryEventOf(const core::Node& node, const core::Event& event) {
+  LibraryEvent notice{core::EventTypeName(event.type), event.detail};
   const std::string_view type = notice.type;
   if (type.starts_with("internal.")) return std::nullopt;
   if (type.starts_with("member.")) notice.detail = wire::ReasonText(event.reason);
@@ -130,21 +131,22 @@ std::optional<Notice> NoticeOf(const core::Node& node, const core::Event& event)
   return notice;
 }
 
-std::optional<Notice> NoticeOf(const core::Node& node, const core::EventReport& report) {
+std::optional<LibraryEvent> LibraryEventOf(const core::Node& node,
+                                           const core::EventReport& report) {
   if (report.part != core::kUserEventsPart) return std::nullopt;
   if (report.kind == core::EventReport::Kind::kGap) {
-    return Notice{.type = "gap",
-                  .detail = absl::StrCat("its events from ", report.first.ToString(), " to ",
-                                         report.last.ToString(), " were lost"),
-                  .peer = PeerOf(node, report.sender)};
+    return LibraryEvent{.type = "gap",
+                        .detail = absl::StrCat("its events from ", report.first.ToString(), " to ",
+                                               report.last.ToString(), " were lost"),
+                        .peer = PeerOf(node, report.sender)};
   }
   if (report.event == nullptr || !report.is_shown || !report.event->is_readable()) {
     return std::nullopt;
   }
-  return UserNotice(node, report.event);
+  return UserLibraryEvent(node, report.event);
 }
 
-Notice NoticeOf(const core::Node& node, const model::ServiceChange& change) {
+LibraryEvent LibraryEventOf(const core::Node& node, const model::ServiceChange& change) {
   const model::ServiceInstance& service = change.instance;
   return {model::EventTypeOf(service.status), service.reason, service.name,
           ServerOf(node, service)};

@@ -39,7 +39,7 @@ struct Roster {
 };
 
 // An event for the application: the C++ form of muster_event.
-struct Notice {
+struct LibraryEvent {
   const char* type = "";
   std::string detail = {};
   std::string name = {};  // unused for a user event, whose name is in `user`
@@ -54,13 +54,13 @@ struct Notice {
 Roster MembersOf(const member::Member& member);
 Roster ServersOf(const member::Member& member, const std::string& service);
 // Returns the retained values with this name, or all of them if `name` is unset.
-std::vector<Notice> RetainedOf(const member::Member& member,
-                               const std::optional<std::string>& name);
+std::vector<LibraryEvent> RetainedOf(const member::Member& member,
+                                     const std::optional<std::string>& name);
 
 // These convert an event for the application. They return nullopt if it is internal.
-std::optional<Notice> NoticeOf(const core::Node& node, const core::Event& event);
-std::optional<Notice> NoticeOf(const core::Node& node, const core::EventReport& report);
-Notice NoticeOf(const core::Node& node, const model::ServiceChange& change);
+std::optional<LibraryEvent> LibraryEventOf(const core::Node& node, const core::Event& event);
+std::optional<LibraryEvent> LibraryEventOf(const core::Node& node, const core::EventReport& report);
+LibraryEvent LibraryEventOf(const core::Node& node, const model::ServiceChange& change);
 
 model::MemberSummary SummaryOf(const member::Member& member, TimePoint started);
 // Returns the member's counters, each as "name=value".

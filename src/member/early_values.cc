@@ -6,7 +6,7 @@
 
 namespace muster::member {
 
-core::events::SendResult EarlyValues::Send(core::events::Draft draft) {
+core::events::SendResult PreSyncValues::Send(core::events::Draft draft) {
   draft.is_early = draft.is_retained && !node_.has_all_values();
   draft.time_us = static_cast<uint64_t>(runtime::UnixMicrosNow());
   core::events::SendResult result = node_.port->Send(std::move(draft));
@@ -14,7 +14,7 @@ core::events::SendResult EarlyValues::Send(core::events::Draft draft) {
   return result;
 }
 
-void EarlyValues::OnReports(const std::vector<core::EventReport>& reports, const HostId& self) {
+void PreSyncValues::OnReports(const std::vector<core::EventReport>& reports, const HostId& self) {
   const bool has_caught_up = proof().is_whole;
   if (has_caught_up && early_.empty()) return;
   const Sequence just_sent = std::exchange(last_sent_, {});
@@ -24,7 +24,7 @@ void EarlyValues::OnReports(const std::vector<core::EventReport>& reports, const
     if (!value->is_retained()) continue;
     const auto found = early_.find({value->name, value->key});
     if (value->sender == self && value->sequence.epoch == just_sent.epoch) {
-      Defend(value);
+      ProtectValue(value);
     } else if (found != early_.end() && value->sent_at >= found->second.value->sent_at) {
       early_.erase(found);
     } else if (found != early_.end()) {
@@ -35,12 +35,12 @@ void EarlyValues::OnReports(const std::vector<core::EventReport>& reports, const
     std::erase_if(early_, [](const auto& each) { return !each.second.is_replaced; });
 }
 
-void EarlyValues::Repeat(const UserEventRef& value) {
+void PreSyncValues::Repeat(const UserEventRef& value) {
   early_[{value->name, value->key}] = {value, true};
   timer_.Start(0, [this] { SendAgain(); });
 }
 
-void EarlyValues::SendAgain() {
+void PreSyncValues::SendAgain() {
   // Reports come after the command, so the map does not change during it.
   const auto send = [this] {
     for (auto& [key, early] : early_) {

@@ -22,7 +22,7 @@ namespace muster::member {
 // A value takes its version from the wall clock, so an older value can win if a clock is wrong. In
 // that case, this class sends the local value again. The owner must pass all event reports to
 // OnReports(), and call Close() at shutdown.
-class EarlyValues : public core::events::Port {
+class PreSyncValues : public core::events::Port {
  public:
   struct Node {
     core::events::Port* port = nullptr;
@@ -30,10 +30,10 @@ class EarlyValues : public core::events::Port {
     std::function<bool()> has_all_values;
     bool has_journal = false;  // if true, the owner calls Written() for each local event
   };
-  EarlyValues(uv_loop_t* loop, Node node) : node_(std::move(node)), timer_(loop) {}
+  PreSyncValues(uv_loop_t* loop, Node node) : node_(std::move(node)), timer_(loop) {}
 
   // Watches a local value, and resends it if an older one replaces it during the synchronization.
-  void Defend(const UserEventRef& value) { early_[{value->name, value->key}] = {value}; }
+  void ProtectValue(const UserEventRef& value) { early_[{value->name, value->key}] = {value}; }
   // Resends a local value as soon as flow control allows.
   void Repeat(const UserEventRef& value);
   void OnReports(const std::vector<core::EventReport>& reports, const HostId& self);

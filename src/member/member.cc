@@ -44,8 +44,8 @@ absl::Status Member::Open() {
 
 absl::StatusOr<runtime::Driver::Config> Member::ConfigureDriver() {
   const std::vector<Address>& former_peers = identity_->record.peers;
-  address_ = std::make_unique<AddressKeeper>(settings_.address_rule, SeedAddresses(settings_.seeds),
-                                             former_peers);
+  address_ = std::make_unique<AddressTracker>(settings_.address_rule,
+                                              SeedAddresses(settings_.seeds), former_peers);
   MUSTER_ASSIGN_OR_RETURN(first_address_, address_->ChooseFirst(settings_.advertise));
   runtime::Driver::Config config;
   config.bind = settings_.bind;
@@ -127,14 +127,14 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
 }
 
 void Member::StartUserEvents(core::events::Port* port, bool is_confined) {
-  user_events_ = std::make_unique<EarlyValues>(
+  user_events_ = std::make_unique<PreSyncValues>(
       loop_,
-      EarlyValues::Node{port, [this](const auto& command) { return driver_->Command(command); },
-                        [this] { return IsWhole(facts(), standing::List::kValues); },
-                        settings_.serves_host});
+      PreSyncValues::Node{port, [this](const auto& command) { return driver_->Command(command); },
+                          [this] { return IsWhole(facts(), standing::List::kValues); },
+                          settings_.serves_host});
   if (driver_->was_member() || is_confined) return;
   for (const UserEventRef& value : port->retained()) {
-    if (value->sender == driver_->node().id()) user_events_->Defend(value);
+    if (value->sender == driver_->node().id()) user_events_->ProtectValue(value);
   }
 }
 

@@ -89,7 +89,7 @@ class Member {
   // ---- Components ----
   // The driver provides the member list, and the commands join, away and ping.
   runtime::Driver& driver() const { return *driver_; }
-  EarlyValues& user_events() const { return *user_events_; }
+  PreSyncValues& user_events() const { return *user_events_; }
   ServiceKeeper& services() const { return *services_; }
   QueryHub& queries() const { return *queries_; }
   model::Inquiries& inquiries() const { return *inquiries_; }
@@ -144,7 +144,7 @@ class Member {
   FolderWriter folder_;
   std::unique_ptr<IdentityKeeper> keeper_;
   std::unique_ptr<MemberFile> members_;
-  std::unique_ptr<AddressKeeper> address_;
+  std::unique_ptr<AddressTracker> address_;
   std::unique_ptr<Questions> questions_;
   std::unique_ptr<Inquiries> inquiries_;
   std::unique_ptr<DataOrigin> data_origin_;
@@ -152,9 +152,9 @@ class Member {
   std::unique_ptr<QueryHub> queries_;
   std::unique_ptr<ServiceKeeper> services_;
   std::unique_ptr<runtime::Driver> driver_;
-  std::unique_ptr<EarlyValues> user_events_;
+  std::unique_ptr<PreSyncValues> user_events_;
   std::unique_ptr<GracefulLeave> leave_;
-  standing::Refusals refusals_;
+  standing::JoinFailures refusals_;
   // facts() updates these, so that a later synchronization cannot revoke reported readiness.
   mutable standing::Milestones milestones_;
   runtime::Timer milestone_timer_;

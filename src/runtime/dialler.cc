@@ -262,7 +262,7 @@ void Dialler::Explain(core::Event* event) {
     return;
   }
   const Address& peer = event->address;
-  const Error of_sockets = sockets_.WhyOutOfReach(peer);
+  const Error of_sockets = sockets_.ReachabilityError(peer);
   const Address& advertised = node_->identity().attributes.address;
   Error error = of_sockets.ok() ? WithJoinRemedy(*event->error, peer, advertised)
                                 : of_sockets.At(peer.ToString());

@@ -84,7 +84,7 @@ Address SocketBinder::widest() const {
   return config_.adds_ipv6 ? AllInterfaces(true, 0) : udp_.bound();
 }
 
-Error SocketBinder::WhyOutOfReach(const Address& peer) const {
+Error SocketBinder::ReachabilityError(const Address& peer) const {
   if (CanReach(udp_.bound(), peer)) return {};
   return config_.adds_ipv6 ? ipv6_error_ : OtherVersionError(udp_.bound());
 }

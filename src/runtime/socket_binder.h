@@ -43,7 +43,7 @@ class SocketBinder {
   // Returns [::] if the sockets may move to IPv6, or else their bound address.
   Address widest() const;
   // Returns why the sockets cannot reach `peer`, or an OK Error if no obstacle is known.
-  Error WhyOutOfReach(const Address& peer) const;
+  Error ReachabilityError(const Address& peer) const;
 
  private:
   absl::Status Bind(const Address& bind);

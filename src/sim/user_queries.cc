@@ -9,7 +9,7 @@ namespace muster::sim {
 
 // ---- Asking ----
 
-int UserQueries::Ask(int host, QueryOrder order) {
+int UserQueries::Ask(int host, QuerySpec order) {
   // Runs without queries pay nothing for them.
   processes_.SetListener(
       [this](int called, const core::Effects& effects) { Read(called, effects); });
@@ -100,7 +100,7 @@ void UserQueries::OnQuery(int host, const core::QueryReport& report) {
   const core::MemberView& self = world_.hosts.NodeAt(host).members().self();
   const int query = checker_.ObserveTake(world_.now(), self.id(), self.level(), report);
   if (query < 0) return;
-  const Conduct conduct = asked_[static_cast<size_t>(query)].conduct(host);
+  const ResponderBehavior conduct = asked_[static_cast<size_t>(query)].conduct(host);
   if (conduct.is_mute) return;
   AnswerAfter(conduct.delay, host, Keep({query, report.id, conduct}));
 }

@@ -18,18 +18,18 @@
 namespace muster::sim {
 
 // Describes how a simulated host responds to a query.
-struct Conduct {
+struct ResponderBehavior {
   QueryStatus status = QueryStatus::kAnswered;  // or kFailed, or kNoHandler
   size_t bytes = 0;                             // the size of the response
   Duration delay = {};
   bool is_mute = false;  // if true, the host never responds
 };
 
-struct QueryOrder {
+struct QuerySpec {
   std::vector<int> hosts = {};  // the targets; empty means all live members, including the sender
   size_t payload_bytes = 0;
   Duration timeout = Duration::Seconds(5);
-  std::function<Conduct(int host)> conduct = [](int) { return Conduct(); };
+  std::function<ResponderBehavior(int host)> conduct = [](int) { return ResponderBehavior(); };
 };
 
 // Simulates the applications that send and respond to queries, and passes all reports to
@@ -42,7 +42,7 @@ class UserQueries {
       : world_(*world), processes_(*processes), checker_(checkers) {}
 
   // The host must run a core::Node. Returns -1 if it has too many queries open.
-  int Ask(int host, QueryOrder order);
+  int Ask(int host, QuerySpec order);
   // Does nothing if the query is over, or its process has ended.
   void Cancel(int query);
 
@@ -66,13 +66,13 @@ class UserQueries {
     int host = 0;
     uint32_t run = 0;
     uint64_t id = 0;  // QueryReport::id on the querying node
-    std::function<Conduct(int host)> conduct;
+    std::function<ResponderBehavior(int host)> conduct;
     QueryCounts counts = {};
   };
   struct Taken {
     int query = 0;    // the query number, or kQuestion for an internal request
     uint64_t id = 0;  // the id on the responding node
-    Conduct conduct = {};
+    ResponderBehavior conduct = {};
   };
 
   void Read(int host, const core::Effects& effects);

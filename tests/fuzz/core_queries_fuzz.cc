@@ -54,9 +54,9 @@ class Story {
   QueryRef TheirRef() { return {Byte() % 2U, Byte() % 3U, Byte() % 2U}; }
   // Of the request that the node has sent last.
   QueryRef OurRef() { return {sent_.lane, sent_.number, Byte() % 2 == 0 ? sent_.stamp : Byte()}; }
-  Parcel::Pieces SomePieces() { return {{Byte(), Byte() / 128U * ~uint64_t{0}}}; }
+  FragmentedPayload::Pieces SomePieces() { return {{Byte(), Byte() / 128U * ~uint64_t{0}}}; }
   std::string_view Text(size_t bytes) const { return std::string_view(text_).substr(0, bytes); }
-  Parcel::Head SomeHead() {
+  FragmentedPayload::Head SomeHead() {
     const size_t bytes = SomeSize();
     return {0, bytes, Text(bytes)};
   }
@@ -149,7 +149,7 @@ class Story {
   }
 
   std::string_view script_;
-  const std::string text_ = std::string(Parcel::kPieceBytes, 't');
+  const std::string text_ = std::string(FragmentedPayload::kPieceBytes, 't');
   Port* questions_ = nullptr;
   QueryPort* port_ = nullptr;
   std::unique_ptr<NodeHarness> harness_;

@@ -16,8 +16,9 @@ constexpr uint64_t kBurstRng = 0x6275727374;
 
 }  // namespace
 
-EventReferee::EventReferee(uint64_t seed, sim::Cluster* cluster, const GroundTruth& truth,
-                           const Lists& lists, Findings* findings)
+EventPropertyChecker::EventPropertyChecker(uint64_t seed, sim::Cluster* cluster,
+                                           const GroundTruth& truth, const Lists& lists,
+                                           Findings* findings)
     : seed_(seed),
       cluster_(*cluster),
       truth_(truth),
@@ -32,13 +33,13 @@ EventReferee::EventReferee(uint64_t seed, sim::Cluster* cluster, const GroundTru
   });
 }
 
-sim::EventDisk::Limits EventReferee::limits() const {
+sim::EventDisk::Limits EventPropertyChecker::limits() const {
   sim::EventDisk::Limits limits;
   if (HasBursts()) limits.events_max = 4 * kShare;
   return limits;
 }
 
-core::events::Draft EventReferee::NewDraft(int host) {
+core::events::Draft EventPropertyChecker::NewDraft(int host) {
   core::events::Draft draft;
   draft.name = "e";
   draft.payload = absl::StrCat(sent_.size());
@@ -46,7 +47,7 @@ core::events::Draft EventReferee::NewDraft(int host) {
   return draft;
 }
 
-void EventReferee::SendSome(int tick) {
+void EventPropertyChecker::SendSome(int tick) {
   const int members = truth_.members();
   for (int host = 0; host < members; ++host) {
     // The draws of one host and tick depend on no others, so a minimised history keeps its events.
@@ -60,7 +61,7 @@ void EventReferee::SendSome(int tick) {
   }
 }
 
-void EventReferee::SendBursts(int tick) {
+void EventPropertyChecker::SendBursts(int tick) {
   if (!HasBursts()) return;
   const auto members = static_cast<uint64_t>(truth_.members());
   for (int host = 0; host < truth_.members(); ++host) {
@@ -77,7 +78,7 @@ void EventReferee::SendBursts(int tick) {
   }
 }
 
-void EventReferee::OfferBurst(int host) {
+void EventPropertyChecker::OfferBurst(int host) {
   std::vector<core::events::Draft>& drafts = unsent_[host];
   auto next = drafts.begin();
   for (const core::events::SendResult& result : cluster_.events().SendAll(host, drafts)) {
@@ -89,26 +90,26 @@ void EventReferee::OfferBurst(int host) {
   drafts.erase(drafts.begin(), next);
 }
 
-void EventReferee::Judge() {
+void EventPropertyChecker::Judge() {
   for (const Sent& sent : sent_) {
     if (sent.sequence.is_set()) JudgeEvent(sent);
   }
   JudgeValues();
 }
 
-bool EventReferee::AreTogether(int a, int b) const {
+bool EventPropertyChecker::AreTogether(int a, int b) const {
   return truth_.Runs(a) && truth_.Runs(b) && lists_.entry(a, b).state == wire::State::kAlive &&
          lists_.entry(b, a).state == wire::State::kAlive;
 }
 
-bool EventReferee::IsInAGap(int host, const Sent& sent) const {
+bool EventPropertyChecker::IsInAGap(int host, const Sent& sent) const {
   return std::ranges::any_of(gaps_[host], [&](const core::EventReport& gap) {
     return gap.sender == cluster_.disk(sent.host).id && gap.first <= sent.sequence &&
            sent.sequence <= gap.last;
   });
 }
 
-void EventReferee::JudgeEvent(const Sent& sent) {
+void EventPropertyChecker::JudgeEvent(const Sent& sent) {
   const bool is_restored = truth_.host(sent.host).restores > 0;
   for (int host = 0; host < truth_.members(); ++host) {
     if (sent.got_at[host] >= 0 || IsInAGap(host, sent)) continue;
@@ -124,7 +125,7 @@ void EventReferee::JudgeEvent(const Sent& sent) {
   }
 }
 
-void EventReferee::JudgeValues() {
+void EventPropertyChecker::JudgeValues() {
   std::vector<std::string> values(gaps_.size());
   for (int a = 0; a < truth_.members(); ++a) {
     if (!truth_.Runs(a)) continue;

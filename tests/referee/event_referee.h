@@ -12,12 +12,12 @@
 namespace muster::referee {
 
 // Lets the members send user events, and judges the property "events" by what they have received.
-class EventReferee {
+class EventPropertyChecker {
  public:
-  EventReferee(uint64_t seed, sim::Cluster* cluster, const GroundTruth& truth, const Lists& lists,
-               Findings* findings);
-  EventReferee(const EventReferee&) = delete;
-  EventReferee& operator=(const EventReferee&) = delete;
+  EventPropertyChecker(uint64_t seed, sim::Cluster* cluster, const GroundTruth& truth,
+                       const Lists& lists, Findings* findings);
+  EventPropertyChecker(const EventPropertyChecker&) = delete;
+  EventPropertyChecker& operator=(const EventPropertyChecker&) = delete;
 
   // Each member sends an event about every 15 s. A third of them are values of three keys.
   void SendSome(int tick);

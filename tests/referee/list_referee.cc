@@ -9,8 +9,8 @@ namespace muster::referee {
 
 using wire::State;
 
-ListReferee::ListReferee(const History& history, const GroundTruth& truth, const Lists& lists,
-                         Findings* findings)
+ListPropertyChecker::ListPropertyChecker(const History& history, const GroundTruth& truth,
+                                         const Lists& lists, Findings* findings)
     : history_(history),
       bounds_(history.Tolerance()),
       truth_(truth),
@@ -19,7 +19,7 @@ ListReferee::ListReferee(const History& history, const GroundTruth& truth, const
       pairs_(static_cast<size_t>(truth.members()),
              std::vector<Pair>(static_cast<size_t>(truth.all_hosts()))) {}
 
-void ListReferee::OnEvent(int observer, int subject, const core::Event& event) {
+void ListPropertyChecker::OnEvent(int observer, int subject, const core::Event& event) {
   if (event.type == core::EventType::kMemberReturned) ++pairs_[observer][subject].returns;
   const GroundTruth::Link& link = truth_.link(observer, subject);
   if (event.type != core::EventType::kMemberFailed || !link.is_good) return;
@@ -34,7 +34,7 @@ void ListReferee::OnEvent(int observer, int subject, const core::Event& event) {
                      " as failed, after a good link for ", static_cast<int>(good_for), " s"));
 }
 
-void ListReferee::Judge() {
+void ListPropertyChecker::Judge() {
   for (int observer = 0; observer < truth_.members(); ++observer) {
     if (!truth_.IsHealthy(observer)) continue;
     for (int subject = 0; subject < truth_.all_hosts(); ++subject) {
@@ -46,7 +46,7 @@ void ListReferee::Judge() {
   }
 }
 
-void ListReferee::JudgeTruth(int observer, int subject) {
+void ListPropertyChecker::JudgeTruth(int observer, int subject) {
   const Lists::Entry& entry = lists_.entry(observer, subject);
   const GroundTruth::Link& link = truth_.link(observer, subject);
   const GroundTruth::Host& host = truth_.host(subject);
@@ -74,7 +74,7 @@ void ListReferee::JudgeTruth(int observer, int subject) {
   }
 }
 
-void ListReferee::JudgeLeft(int observer, int subject) {
+void ListPropertyChecker::JudgeLeft(int observer, int subject) {
   const double now = truth_.Now();
   const GroundTruth::Host& host = truth_.host(subject);
   Pair& pair = pairs_[observer][subject];
@@ -106,7 +106,7 @@ void ListReferee::JudgeLeft(int observer, int subject) {
   }
 }
 
-void ListReferee::JudgeAway(int observer, int subject) {
+void ListPropertyChecker::JudgeAway(int observer, int subject) {
   const GroundTruth::Host& host = truth_.host(subject);
   if (truth_.Now() >= host.away_until) return;
   const Lists::Entry& entry = lists_.entry(observer, subject);
@@ -122,7 +122,7 @@ void ListReferee::JudgeAway(int observer, int subject) {
   }
 }
 
-bool ListReferee::MustBeDamped(const Trouble& trouble) const {
+bool ListPropertyChecker::MustBeDamped(const Trouble& trouble) const {
   const bool is_silent =
       trouble.kind == Kind::kPause || (trouble.kind == Kind::kCut && trouble.how != 3);
   const bool flaps = is_silent && trouble.times >= 3 &&
@@ -140,7 +140,7 @@ bool ListReferee::MustBeDamped(const Trouble& trouble) const {
          });
 }
 
-void ListReferee::JudgeDamping(const Trouble& trouble) {
+void ListPropertyChecker::JudgeDamping(const Trouble& trouble) {
   const int subject = trouble.hosts[0];
   const bool is_unreached = trouble.kind != Kind::kLoss && trouble.times == 1;
   if (is_unreached && lists_.SaysAllIsWell(subject)) {
@@ -156,14 +156,14 @@ void ListReferee::JudgeDamping(const Trouble& trouble) {
   }
 }
 
-std::string ListReferee::WrongKind(int observer, int subject, bool must_live) const {
+std::string ListPropertyChecker::WrongKind(int observer, int subject, bool must_live) const {
   const Lists::Entry& entry = lists_.entry(observer, subject);
   if (!must_live) return "dead is " + entry.ToText();
   if (lists_.entry(subject, observer).state) return "live is " + entry.ToText();
   return entry.state ? "live is " + entry.ToText() + ", back unlisted" : "both unlisted";
 }
 
-std::string ListReferee::Shows(int observer, int subject) const {
+std::string ListPropertyChecker::Shows(int observer, int subject) const {
   return absl::StrCat(HostName(observer), " shows ", HostName(subject), " ",
                       lists_.entry(observer, subject).ToText());
 }

@@ -13,10 +13,10 @@
 namespace muster::referee {
 
 // Compares the lists with the truth: all properties of README.md but "events".
-class ListReferee {
+class ListPropertyChecker {
  public:
-  ListReferee(const History& history, const GroundTruth& truth, const Lists& lists,
-              Findings* findings);
+  ListPropertyChecker(const History& history, const GroundTruth& truth, const Lists& lists,
+                      Findings* findings);
 
   // "neighbour": an event of a member about another host.
   void OnEvent(int observer, int subject, const core::Event& event);

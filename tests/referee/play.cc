@@ -160,9 +160,10 @@ class Match {
   GroundTruth truth_{&cluster_, history_};
   Nemesis nemesis_{&cluster_, &truth_};
   Lists lists_{cluster_, truth_};
-  ListReferee list_referee_{history_, truth_, lists_, &findings_};
-  EventReferee events_{static_cast<uint64_t>(history_.seed), &cluster_, truth_, lists_, &findings_};
-  RecordReferee records_{history_, &cluster_, truth_, lists_, &findings_};
+  ListPropertyChecker list_referee_{history_, truth_, lists_, &findings_};
+  EventPropertyChecker events_{static_cast<uint64_t>(history_.seed), &cluster_, truth_, lists_,
+                               &findings_};
+  RecordPropertyChecker records_{history_, &cluster_, truth_, lists_, &findings_};
 };
 
 }  // namespace

@@ -21,8 +21,9 @@ std::string TextOf(const wire::Tags& tags) {
 
 }  // namespace
 
-RecordReferee::RecordReferee(const History& history, sim::Cluster* cluster,
-                             const GroundTruth& truth, const Lists& lists, Findings* findings)
+RecordPropertyChecker::RecordPropertyChecker(const History& history, sim::Cluster* cluster,
+                                             const GroundTruth& truth, const Lists& lists,
+                                             Findings* findings)
     : history_(history),
       bounds_(history.Tolerance()),
       cluster_(*cluster),
@@ -31,7 +32,7 @@ RecordReferee::RecordReferee(const History& history, sim::Cluster* cluster,
       findings_(*findings),
       values_(static_cast<size_t>(truth.members()), std::vector<std::vector<Value>>(kFields)) {}
 
-void RecordReferee::ChangeSome(int tick) {
+void RecordPropertyChecker::ChangeSome(int tick) {
   for (int host = 0; host < truth_.members() && history_.has_changes != 0; ++host) {
     // As for events, the draws of one host and tick depend on no others.
     Rng rng(
@@ -52,22 +53,22 @@ void RecordReferee::ChangeSome(int tick) {
   }
 }
 
-std::string RecordReferee::AddressAt(int observer, int subject) const {
+std::string RecordPropertyChecker::AddressAt(int observer, int subject) const {
   return cluster_.ViewOf(observer, cluster_.disk(subject).id)->attributes().address.ToString();
 }
 
-std::string RecordReferee::TagsAt(int observer, int subject) const {
+std::string RecordPropertyChecker::TagsAt(int observer, int subject) const {
   return TextOf(cluster_.ViewOf(observer, cluster_.disk(subject).id)->attributes().tags);
 }
 
-std::string RecordReferee::ServicesAt(int observer, int subject) const {
+std::string RecordPropertyChecker::ServicesAt(int observer, int subject) const {
   for (const UserEventRef& value : cluster_.services().port(observer).retained()) {
     if (value->sender == cluster_.disk(subject).id) return value->payload;
   }
   return "";
 }
 
-void RecordReferee::NoteTruth(int host, const std::vector<std::string>& texts) {
+void RecordPropertyChecker::NoteTruth(int host, const std::vector<std::string>& texts) {
   for (size_t i = 0; i < kFields; ++i) {
     std::vector<Value>& values = values_[host][i];
     if (values.empty() || values.back().text != texts[i]) values.push_back({texts[i]});
@@ -75,10 +76,11 @@ void RecordReferee::NoteTruth(int host, const std::vector<std::string>& texts) {
   }
 }
 
-void RecordReferee::Judge() {
-  static constexpr std::array<Field, kFields> kAll = {{{"address", &RecordReferee::AddressAt},
-                                                       {"tags", &RecordReferee::TagsAt},
-                                                       {"services", &RecordReferee::ServicesAt}}};
+void RecordPropertyChecker::Judge() {
+  static constexpr std::array<Field, kFields> kAll = {
+      {{"address", &RecordPropertyChecker::AddressAt},
+       {"tags", &RecordPropertyChecker::TagsAt},
+       {"services", &RecordPropertyChecker::ServicesAt}}};
   if (!history_.IsWide()) return;
   for (int subject = 0; subject < truth_.members(); ++subject) {
     const sim::HostConfig& config = cluster_.config(subject);
@@ -95,8 +97,8 @@ void RecordReferee::Judge() {
   }
 }
 
-void RecordReferee::JudgeField(const Field& field, const std::vector<Value>& values, int observer,
-                               int subject) {
+void RecordPropertyChecker::JudgeField(const Field& field, const std::vector<Value>& values,
+                                       int observer, int subject) {
   const std::string shown = (this->*field.shown)(observer, subject);
   double due_from =
       std::max(truth_.link(observer, subject).good_since, truth_.host(subject).damped_until);

@@ -15,10 +15,10 @@ namespace muster::referee {
 
 // Lets the members change their tags and services. Judges the properties "truth" and "honest" for
 // what a member says of itself: its address, its tags and its services.
-class RecordReferee {
+class RecordPropertyChecker {
  public:
-  RecordReferee(const History& history, sim::Cluster* cluster, const GroundTruth& truth,
-                const Lists& lists, Findings* findings);
+  RecordPropertyChecker(const History& history, sim::Cluster* cluster, const GroundTruth& truth,
+                        const Lists& lists, Findings* findings);
 
   // Each member changes one of the two about every 30 s.
   void ChangeSome(int tick);
@@ -29,7 +29,7 @@ class RecordReferee {
   // One thing that a member says, such as its tags.
   struct Field {
     const char* name;
-    std::string (RecordReferee::*shown)(int observer, int subject) const;
+    std::string (RecordPropertyChecker::*shown)(int observer, int subject) const;
   };
   struct Value {
     std::string text;

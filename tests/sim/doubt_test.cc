@@ -115,7 +115,7 @@ TEST(Doubt, PairTheOtherIsSilent) {
   EXPECT_FALSE(scene.WouldExit());
 }
 
-class DoubtAmong : public ::testing::TestWithParam<int> {
+class StalenessBySize : public ::testing::TestWithParam<int> {
  protected:
   const int size_ = GetParam();
   const int others_ = size_ - 1;
@@ -125,9 +125,9 @@ class DoubtAmong : public ::testing::TestWithParam<int> {
     return std::to_string(others_) + " of " + std::to_string(size_) + " members failed at once (";
   }
 };
-INSTANTIATE_TEST_SUITE_P(Members, DoubtAmong, ::testing::Values(3, 5, 12));
+INSTANTIATE_TEST_SUITE_P(Members, StalenessBySize, ::testing::Values(3, 5, 12));
 
-TEST_P(DoubtAmong, AllRefuse) {
+TEST_P(StalenessBySize, AllRefuse) {
   scene_.Lose(1, others_);
   scene_.At(290);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
@@ -136,7 +136,7 @@ TEST_P(DoubtAmong, AllRefuse) {
   EXPECT_FALSE(scene_.WasCutOff());
 }
 
-TEST_P(DoubtAmong, AllSilent) {
+TEST_P(StalenessBySize, AllSilent) {
   scene_.Lose(1, 0);
   scene_.At(99);
   EXPECT_FALSE(scene_.WasCutOff());
@@ -151,7 +151,7 @@ TEST_P(DoubtAmong, AllSilent) {
   EXPECT_TRUE(scene_.WouldExit());
 }
 
-TEST_P(DoubtAmong, OneRefusesTheOthersAreSilent) {
+TEST_P(StalenessBySize, OneRefusesTheOthersAreSilent) {
   scene_.Lose(1, 1);
   scene_.At(290);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
@@ -162,7 +162,7 @@ TEST_P(DoubtAmong, OneRefusesTheOthersAreSilent) {
   EXPECT_TRUE(scene_.n1().agreement(scene_.cluster.LocalTime(0)).hears_nobody);
 }
 
-TEST_P(DoubtAmong, AJoinerThatRefusesIsNoSignOfLife) {
+TEST_P(StalenessBySize, AJoinerThatRefusesIsNoSignOfLife) {
   const int joiner = scene_.cluster.AddHost("joiner");
   const int elsewhere = scene_.cluster.AddHost("elsewhere");
   scene_.cluster.config(joiner).seeds = {DefaultAddress(0)};
@@ -175,7 +175,7 @@ TEST_P(DoubtAmong, AJoinerThatRefusesIsNoSignOfLife) {
   EXPECT_EQ(scene_.n1().agreement(scene_.cluster.LocalTime(0)).agreeing, 0u);
 }
 
-TEST_P(DoubtAmong, ItHearsButNobodyHearsIt) {
+TEST_P(StalenessBySize, ItHearsButNobodyHearsIt) {
   for (int host = 1; host < size_; ++host) scene_.cluster.network().Cut({0}, {host}, kBoth);
   scene_.At(500);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
@@ -195,7 +195,7 @@ TEST(Doubt, MostGoneSomeAnswer) {
   EXPECT_FALSE(scene.WasCutOff());
 }
 
-TEST_P(DoubtAmong, OnlyUdpIsGone) {
+TEST_P(StalenessBySize, OnlyUdpIsGone) {
   for (int host = 1; host < size_; ++host) {
     scene_.cluster.network().Cut({0}, {host}, kUdp);
     scene_.cluster.network().Cut({host}, {0}, kUdp);
@@ -206,7 +206,7 @@ TEST_P(DoubtAmong, OnlyUdpIsGone) {
   EXPECT_FALSE(scene_.WasCutOff());
 }
 
-TEST_P(DoubtAmong, AllLeftOrAway) {
+TEST_P(StalenessBySize, AllLeftOrAway) {
   ASSERT_TRUE(scene_.cluster.SetAway(1, Duration::Seconds(3600)).ok());
   for (int host = 1; host < size_; ++host) {
     ASSERT_TRUE(scene_.cluster.Leave(host).ok());
@@ -219,7 +219,7 @@ TEST_P(DoubtAmong, AllLeftOrAway) {
   EXPECT_FALSE(scene_.WasCutOff());
 }
 
-TEST_P(DoubtAmong, NoneAnswersAfterAStart) {
+TEST_P(StalenessBySize, NoneAnswersAfterAStart) {
   scene_.Lose(0, 0);
   scene_.cluster.faults().Restart(0, {});
   scene_.At(99);
@@ -234,7 +234,7 @@ TEST_P(DoubtAmong, NoneAnswersAfterAStart) {
   EXPECT_FALSE(scene_.WouldExit());
 }
 
-TEST_P(DoubtAmong, ForceLeaveEndsIt) {
+TEST_P(StalenessBySize, ForceLeaveEndsIt) {
   scene_.Lose(1, 0);
   scene_.At(290);
   for (int host = 1; host < size_; ++host) {

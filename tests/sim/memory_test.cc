@@ -204,8 +204,8 @@ class QueryMemoryTest : public ::testing::Test {
   }
 
   // Returns the results, and sets `peak_`.
-  QueryCounts Ask(const Conduct& conduct, Duration timeout = Duration::Seconds(5)) {
-    QueryOrder order{.timeout = timeout, .conduct = [conduct](int) { return conduct; }};
+  QueryCounts Ask(const ResponderBehavior& conduct, Duration timeout = Duration::Seconds(5)) {
+    QuerySpec order{.timeout = timeout, .conduct = [conduct](int) { return conduct; }};
     for (int host = 1; host <= kMany; ++host) order.hosts.push_back(host);
     const HostHeap heap(cluster_.processes(), 0);
     const TimePoint began = cluster_.now();

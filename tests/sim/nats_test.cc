@@ -30,8 +30,9 @@ class BehindNats : public ::testing::TestWithParam<uint8_t> {
 
   void ExpectAllToPass() {
     ASSERT_TRUE(cluster_.events().Send(0, {"config", "main", "new", true}).status.ok());
-    const int query = cluster_.queries().Ask(
-        0, {.payload_bytes = 3000, .conduct = [](int) { return Conduct{.bytes = 3000}; }});
+    const int query = cluster_.queries().Ask(0, {.payload_bytes = 3000, .conduct = [](int) {
+                                                   return ResponderBehavior{.bytes = 3000};
+                                                 }});
     Pass(20);
     EXPECT_EQ(cluster_.queries().counts(query)[QueryStatus::kAnswered], kMany);
     for (int host = 0; host < kMany; ++host) {

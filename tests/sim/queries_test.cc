@@ -22,9 +22,9 @@ namespace {
 constexpr size_t kLongest = core::asking::kQueryBytesMax;
 constexpr int kMembers = 64;
 
-QueryOrder Sizes(size_t payload, size_t answer, Duration delay = {}) {
+QuerySpec Sizes(size_t payload, size_t answer, Duration delay = {}) {
   return {.payload_bytes = payload,
-          .conduct = [=](int) { return Conduct{.bytes = answer, .delay = delay}; }};
+          .conduct = [=](int) { return ResponderBehavior{.bytes = answer, .delay = delay}; }};
 }
 
 class QueriesTest : public ::testing::Test {
@@ -63,7 +63,7 @@ class QueriesTest : public ::testing::Test {
     took_ = cluster_->now() - began;
     return queries().counts(query);
   }
-  uint32_t Answers(QueryOrder order) {
+  uint32_t Answers(QuerySpec order) {
     return Await(queries().Ask(0, std::move(order)))[QueryStatus::kAnswered];
   }
   uint64_t Suspicions() const {
@@ -112,8 +112,10 @@ TEST_F(QueriesTest, EndsWithTheLastAnswerAndTakesTwoDatagramsAMember) {
   Pass(10'000);
   EXPECT_EQ(tapped_.size(), size_t{2} * (kMembers - 1));
 
-  QueryOrder order;
-  order.conduct = [](int host) { return Conduct{.delay = Duration::Millis(host == 9 ? 700 : 0)}; };
+  QuerySpec order;
+  order.conduct = [](int host) {
+    return ResponderBehavior{.delay = Duration::Millis(host == 9 ? 700 : 0)};
+  };
   EXPECT_EQ(Answers(order), kMembers);
   EXPECT_EQ(took_, Duration::Millis(701));
 }
@@ -151,12 +153,15 @@ TEST_F(QueriesTest, EachMemberIsAccountedFor) {
   Tap();
   cluster_->network().Cut({0}, {5}, kBoth);
   faults().Crash(6);
-  const std::map<int, Conduct> conducts = {{1, {.status = QueryStatus::kFailed, .bytes = 5'000}},
-                                           {2, {.status = QueryStatus::kNoHandler}},
-                                           {3, {.is_mute = true}},
-                                           {7, {.is_mute = true}}};
-  QueryOrder order{.hosts = {0, 1, 2, 3, 4, 5, 6, 7}, .timeout = Duration::Seconds(10)};
-  order.conduct = [&](int host) { return conducts.contains(host) ? conducts.at(host) : Conduct(); };
+  const std::map<int, ResponderBehavior> conducts = {
+      {1, {.status = QueryStatus::kFailed, .bytes = 5'000}},
+      {2, {.status = QueryStatus::kNoHandler}},
+      {3, {.is_mute = true}},
+      {7, {.is_mute = true}}};
+  QuerySpec order{.hosts = {0, 1, 2, 3, 4, 5, 6, 7}, .timeout = Duration::Seconds(10)};
+  order.conduct = [&](int host) {
+    return conducts.contains(host) ? conducts.at(host) : ResponderBehavior();
+  };
   const int query = queries().Ask(0, order);
   Pass(100);
   faults().Restart(7, {});
@@ -178,7 +183,7 @@ TEST_F(QueriesTest, AMemberThatIsRolledBackGetsNoMorePieces) {
   // Its batches wait in line while it restarts.
   cluster_->network().SetHostDelay(0, Duration::Millis(20), Duration());
   Pass(20'000);
-  QueryOrder order = Sizes(kLongest, 0);
+  QuerySpec order = Sizes(kLongest, 0);
   order.timeout = Duration::Seconds(20);
   const int query = queries().Ask(0, order);
   Pass(100);
@@ -280,7 +285,7 @@ TEST_F(QueriesTest, LongTextsOverAThinLinkCauseNoSuspicion) {
     Start();
     // The link takes 7 s for 128 of the longest texts.
     const Duration timeout = Duration::Seconds(members == kMembers ? 5 : 20);
-    for (QueryOrder order : {Sizes(10, kLongest), Sizes(kLongest, 10), Sizes(1'500, 1'500)}) {
+    for (QuerySpec order : {Sizes(10, kLongest), Sizes(kLongest, 10), Sizes(1'500, 1'500)}) {
       order.timeout = timeout;
       EXPECT_EQ(Answers(order), members);
     }

@@ -18,8 +18,8 @@ size_t QueryTextBytes(Rng* rng) {
                            : rng->Below(core::asking::kQueryBytesMax);
 }
 
-Conduct RandomConduct(Rng rng) {
-  Conduct conduct{.bytes = QueryTextBytes(&rng)};
+ResponderBehavior RandomConduct(Rng rng) {
+  ResponderBehavior conduct{.bytes = QueryTextBytes(&rng)};
   if (rng.Chance(1, 8)) conduct.status = QueryStatus::kFailed;
   if (rng.Chance(1, 8)) conduct.status = QueryStatus::kNoHandler;
   if (rng.Chance(1, 4)) conduct.delay = Duration::Millis(rng.Between(1, 3'000));
@@ -33,7 +33,7 @@ void Swarm::SendQuery(int number) {
   Rng rng = Rng(plan_.seed).Fork(kQueryRng + static_cast<uint64_t>(number));
   if (!plan_.sends_queries || !rng.Chance(1, 3)) return;
   const int host = static_cast<int>(rng.Below(static_cast<uint64_t>(drawn_)));
-  QueryOrder order;
+  QuerySpec order;
   const bool is_for_all = rng.Chance(1, 2);
   for (int other = 0; other < drawn_ && !is_for_all; ++other) {
     if (rng.Chance(1, 4) && other < hosts_) order.hosts.push_back(other);
@@ -56,9 +56,9 @@ void Swarm::SendQuery(int number) {
 void Swarm::CallRoll() {
   Rng rng = Rng(plan_.seed).Fork(kRollCallRng);
   const int host = static_cast<int>(rng.Below(static_cast<uint64_t>(hosts_)));
-  QueryOrder order;
+  QuerySpec order;
   order.payload_bytes = QueryTextBytes(&rng);
-  order.conduct = [bytes = QueryTextBytes(&rng)](int) { return Conduct{.bytes = bytes}; };
+  order.conduct = [bytes = QueryTextBytes(&rng)](int) { return ResponderBehavior{.bytes = bytes}; };
   UserQueries& queries = cluster_->queries();
   const int query = queries.Ask(host, order);
   if (query >= 0) cluster_->RunUntil([&] { return queries.is_over(query); }, order.timeout);

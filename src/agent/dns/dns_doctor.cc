@@ -303,7 +303,7 @@ std::string ListOfNames(std::vector<std::string> names) {
   return absl::StrJoin(names, ", ") + (more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
-DnsCheck CheckNames(const DnsPatient& patient) {
+DnsCheck CheckNames(const DnsCheckInput& patient) {
   DnsCheck check = {"names", "all service and member names are valid in DNS"};
   if (!patient.not_carried.empty()) {
     check.finding = "these names are not valid in DNS: " + ListOfNames(patient.not_carried);
@@ -323,7 +323,7 @@ DnsCheck CheckNames(const DnsPatient& patient) {
 // ---- Queries ----
 
 // The name of this host. If DNS cannot carry it, that of its address.
-std::string OwnName(const DnsPatient& patient, const std::string& domain) {
+std::string OwnName(const DnsCheckInput& patient, const std::string& domain) {
   if (dns::CanCarryMember(patient.own_name, domain)) {
     return absl::StrCat(patient.own_name, ".node.", domain);
   }
@@ -355,9 +355,9 @@ std::string FaultOfAnswer(std::string_view answer) {
 }  // namespace
 
 struct DnsDoctor::Examination {
-  Examination(uv_loop_t* loop, DnsPatient subject) : patient(std::move(subject)), end(loop) {}
+  Examination(uv_loop_t* loop, DnsCheckInput subject) : patient(std::move(subject)), end(loop) {}
 
-  DnsPatient patient;
+  DnsCheckInput patient;
   std::vector<std::string> names;  // one in each domain
   // Unset: no answer yet. Empty: the answer is right.
   std::optional<std::string> agent_fault;
@@ -380,7 +380,7 @@ void DnsDoctor::Close() {
   disk_.Close();
 }
 
-void DnsDoctor::Examine(DnsPatient patient, api::Dns::Examined done) {
+void DnsDoctor::Examine(DnsCheckInput patient, api::Dns::Examined done) {
   if (is_closed_) return;
   if (examination_ != nullptr) return examination_->waiting.push_back(std::move(done));
   examination_ = std::make_unique<Examination>(loop_, std::move(patient));

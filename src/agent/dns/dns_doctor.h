@@ -17,7 +17,7 @@
 namespace muster::agent {
 
 // The agent's settings and names, which DnsDoctor checks.
-struct DnsPatient {
+struct DnsCheckInput {
   dns::Settings settings;
   std::string own_name;
   Address own_address;
@@ -43,7 +43,7 @@ class DnsDoctor {
   ~DnsDoctor();
 
   // Runs the checks. If they are already running, `done` receives the result of that run.
-  void Examine(DnsPatient patient, api::Dns::Examined done);
+  void Examine(DnsCheckInput patient, api::Dns::Examined done);
   // Cancels all callbacks. The loop must run one more iteration to release the handles.
   void Close();
 

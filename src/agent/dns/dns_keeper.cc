@@ -46,7 +46,7 @@ absl::Status DnsKeeper::Start(dns::Server::Sockets taken_over) {
   uv_prepare_start(each_turn_.get(),
                    [](uv_prepare_t* handle) { static_cast<DnsKeeper*>(handle->data)->Refresh(); });
   uv_unref(each_turn_.base());
-  RefreshStanding(true);
+  UpdateListFreshness(true);
   return absl::OkStatus();
 }
 
@@ -90,7 +90,7 @@ void DnsKeeper::UpdateAll() {
 }
 
 void DnsKeeper::Refresh() {
-  if (sources_.driver->has_untold_events()) return RefreshStanding(false);
+  if (sources_.driver->has_untold_events()) return UpdateListFreshness(false);
   const core::Node& node = sources_.driver->node();
   const uint64_t version = node.showing().version;
   const bool has_changed = std::exchange(version_, version) != version;
@@ -106,11 +106,11 @@ void DnsKeeper::Refresh() {
     reviewed_ms_ = now_ms;
     std::erase_if(awaited_, [this](const HostId& id) { return Update(id); });
   }
-  RefreshStanding(has_changed || is_review_due);
+  UpdateListFreshness(has_changed || is_review_due);
   table_.Settle();
 }
 
-void DnsKeeper::RefreshStanding(bool has_changed) {
+void DnsKeeper::UpdateListFreshness(bool has_changed) {
   if (is_doubtful_ && is_complete_ && !has_changed) return;
   const standing::Facts facts = sources_.backend->facts();
   const bool is_complete = IsWhole(facts, standing::List::kServices);
@@ -118,7 +118,7 @@ void DnsKeeper::RefreshStanding(bool has_changed) {
   if (is_doubtful_ && !has_changed && is_complete == was_complete) return;
   std::string warning = ListDoubt(facts, standing::List::kServices).finding;
   is_doubtful_ = !warning.empty();
-  table_.SetStanding({is_complete, std::move(warning)});
+  table_.SetListFreshness({is_complete, std::move(warning)});
 }
 
 api::Dns::State DnsKeeper::state() const {
@@ -137,13 +137,13 @@ api::Dns::State DnsKeeper::state() const {
 
 void DnsKeeper::Examine(Examined done) {
   const wire::Attributes& own = sources_.driver->node().members().self().attributes();
-  DnsPatient patient{settings_, own.name, own.address};
+  DnsCheckInput patient{settings_, own.name, own.address};
   for (const std::string& domain : settings_.domains) {
     // The longest domain leaves the least room.
-    std::vector<std::string> names = table_.NamesNotCarried(domain);
+    std::vector<std::string> names = table_.InvalidDnsNames(domain);
     if (names.size() > patient.not_carried.size()) patient.not_carried = std::move(names);
   }
-  patient.merged = table_.NamesMerged();
+  patient.merged = table_.CollidingDnsNames();
   doctor_.Examine(std::move(patient), std::move(done));
 }
 

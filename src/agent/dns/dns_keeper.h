@@ -51,7 +51,7 @@ class DnsKeeper : public api::Dns {
  private:
   // Polls for changes that produce no event. It runs in every loop iteration, so it must be cheap.
   void Refresh();
-  void RefreshStanding(bool has_changed);
+  void UpdateListFreshness(bool has_changed);
   // Updates a member's entry. Returns false, and changes nothing, if the node knows the member but
   // does not list it yet, as after a restart.
   bool Update(const HostId& id);

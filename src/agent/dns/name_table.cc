@@ -94,7 +94,7 @@ void NameTable::SetMember(const HostId& id, const std::string& name, const Addre
   std::vector<HostId>& namesakes = members_.Add(lower);
   namesakes.push_back(id);
   MakeRoom(namesakes.size());
-  JudgeNamesakes(lower);
+  ResolveDuplicateNames(lower);
 }
 
 void NameTable::RemoveMember(const HostId& id) {
@@ -104,7 +104,7 @@ void NameTable::RemoveMember(const HostId& id) {
   const std::string& name = host.mapped().name;
   std::vector<HostId>& namesakes = members_.values.at(name);
   std::erase(namesakes, id);
-  namesakes.empty() ? members_.Remove(name) : JudgeNamesakes(name);
+  namesakes.empty() ? members_.Remove(name) : ResolveDuplicateNames(name);
 }
 
 void NameTable::SetSelf(const Address& address, std::string_view zone) {
@@ -113,7 +113,7 @@ void NameTable::SetSelf(const Address& address, std::string_view zone) {
 }
 
 // A host that has replaced a failed one must not share its name with the old address.
-void NameTable::JudgeNamesakes(const std::string& name) {
+void NameTable::ResolveDuplicateNames(const std::string& name) {
   const std::vector<HostId>& namesakes = members_.values.at(name);
   const auto is_live = [this](const HostId& id) {
     return hosts_.at(id).presence == Presence::kLive;
@@ -320,7 +320,7 @@ dns::Names::Found NameTable::FindMember(std::string_view name) {
   return found;
 }
 
-std::vector<std::string> NameTable::NamesNotCarried(std::string_view domain) const {
+std::vector<std::string> NameTable::InvalidDnsNames(std::string_view domain) const {
   std::vector<std::string> names;
   for (const auto& [name, servers] : services_.values) {
     if (!dns::CanCarryService(name, domain)) names.push_back("service " + name);
@@ -332,7 +332,7 @@ std::vector<std::string> NameTable::NamesNotCarried(std::string_view domain) con
   return names;
 }
 
-std::vector<std::string> NameTable::NamesMerged() const {
+std::vector<std::string> NameTable::CollidingDnsNames() const {
   std::vector<std::string> groups;
   const auto add = [&groups](const std::string& kind, const std::set<std::string>& names) {
     if (names.size() > 1) groups.push_back(kind + absl::StrJoin(names, " and "));

@@ -44,16 +44,16 @@ class NameTable : public dns::Names {
   void SetKept(const api::KeptServer& kept, bool is_listed);
   // Ends a group of changes that readers see as one.
   void Settle();
-  void SetStanding(Standing standing) { standing_ = std::move(standing); }
+  void SetListFreshness(Standing standing) { standing_ = std::move(standing); }
 
   Found FindService(std::string_view name, std::string_view tag, dns::Reach reach) override;
   Found FindMember(std::string_view name) override;
 
   size_t failed_members() const { return failed_; }
   // Returns the sorted names that are invalid in DNS, such as "service a..b" or "member x".
-  std::vector<std::string> NamesNotCarried(std::string_view domain) const;
+  std::vector<std::string> InvalidDnsNames(std::string_view domain) const;
   // Returns the sorted groups that share one DNS name, such as "services Web and web".
-  std::vector<std::string> NamesMerged() const;
+  std::vector<std::string> CollidingDnsNames() const;
 
  private:
   struct Host {
@@ -108,7 +108,7 @@ class NameTable : public dns::Names {
   template <typename Change>
   void ChangeServer(const api::ServiceInstance& service, Change change);
   void DropIfUnused(const Key& key);
-  void JudgeNamesakes(const std::string& name);
+  void ResolveDuplicateNames(const std::string& name);
   void MakeRoom(size_t instances);
   Candidate CandidateOf(const Key& key, const Server& server) const;
   // Fills `candidates_` with the best servers that have the tag.

@@ -101,7 +101,7 @@ void HandlerTries::EndWrite(const absl::Status& written) {
   if (!std::exchange(is_failing_, !written.ok()) && is_failing_) WarnOfUncountedTries(written);
   if (!unwritten_.empty()) return WriteNext();
   is_late_ = false;
-  TellWaiting();
+  RunSavedCallbacks();
 }
 
 void HandlerTries::WhenSaved(std::function<void()> then) {
@@ -110,11 +110,11 @@ void HandlerTries::WhenSaved(std::function<void()> then) {
   if (patience_.is_active()) return;
   patience_.Start(kPatienceMs, [this] {
     is_late_ = true;
-    TellWaiting();
+    RunSavedCallbacks();
   });
 }
 
-void HandlerTries::TellWaiting() {
+void HandlerTries::RunSavedCallbacks() {
   patience_.Stop();
   for (const std::function<void()>& then : std::exchange(waiting_, {})) then();
 }

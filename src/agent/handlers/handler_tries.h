@@ -48,7 +48,7 @@ class HandlerTries {
   size_t LineFor(const std::string& cursor);
   void WriteNext();
   void EndWrite(const absl::Status& written);
-  void TellWaiting();
+  void RunSavedCallbacks();
 
   member::FolderWriter* const folder_;
   std::map<std::string, size_t> line_of_;    // by cursor

@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kPauseAfterLack = Duration::Millis(200);
 
 // Of descriptors, processes or memory; or the program's file is being written.
-bool IsPassingLack(int error) {
+bool IsTransientSpawnError(int error) {
   return error == EMFILE || error == ENFILE || error == EAGAIN || error == ENOMEM ||
          error == ETXTBSY;
 }
@@ -127,7 +127,7 @@ void QueryHandlers::StartNext() {
 bool QueryHandlers::PutBack(const Job& job, const runtime::ProgramRun::Result& result) {
   // The last try leaves time to tell the asking member why it has failed.
   const bool has_time = runtime::MonotonicNow() + kPauseAfterLack * 5 < job.query.until;
-  if (!IsPassingLack(result.start_error) || job.is_dropped || !has_time) return false;
+  if (!IsTransientSpawnError(result.start_error) || job.is_dropped || !has_time) return false;
   waiting_.push_front(job);
   pause_.Start(static_cast<uint64_t>(kPauseAfterLack.millis()), [this] { Wake(); });
   return true;

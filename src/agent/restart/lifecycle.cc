@@ -54,7 +54,7 @@ void Lifecycle::LeaveOldCluster() {
 
 void Lifecycle::Replace() {
   steps_.SaveAll([this](bool is_saved) {
-    if (is_ending()) return RunOn();
+    if (is_ending()) return AbandonRestart();
     // execve() would wait for the thread that the disk holds, and the member would be silent.
     if (is_saved || leaves_cluster_) {
       steps_.ReplaceProgram();
@@ -63,11 +63,11 @@ void Lifecycle::Replace() {
           "restart.failed",
           "the disk is not responding; run 'muster restart' again when it has recovered");
     }
-    RunOn();
+    AbandonRestart();
   });
 }
 
-void Lifecycle::RunOn() {
+void Lifecycle::AbandonRestart() {
   // An agent that has left cannot run on.
   if (leaves_cluster_) Stop(state_ == State::kLeaving ? ExitCode::kOk : ExitCode::kError);
   is_api_closed_ = false;
@@ -107,7 +107,7 @@ void Lifecycle::Stop(ExitCode exit_code) {
   const bool was_leaving = std::exchange(state_, State::kStopping) == State::kLeaving;
   exit_code_ = exit_code;
   steps_.BeginStop(was_leaving);
-  // Otherwise RunOn() does it.
+  // Otherwise AbandonRestart() does it.
   if (!is_api_closed_) steps_.Close();
 }
 

@@ -73,7 +73,7 @@ class Lifecycle {
   void Decide(absl::StatusOr<std::string> version);
   void LeaveOldCluster();
   void Replace();
-  void RunOn();
+  void AbandonRestart();
   void EndRestart();
 
   Steps& steps_;

@@ -18,14 +18,14 @@ constexpr ForeignProgram kSerf = {"Serf", "from-serf.md"};
 constexpr ForeignProgram kConsul = {"Consul", "from-consul.md"};
 constexpr ForeignProgram kSerfAndConsul = {"Serf or Consul", "from-serf.md or from-consul.md"};
 
-struct ForeignKeys {
+struct MigrationHints {
   const ForeignProgram& program;
   const char* keys;        // separated by spaces
   const char* equivalent;  // empty: there is none
   const char* advice;
 };
 
-constexpr ForeignKeys kTopKeys[] = {
+constexpr MigrationHints kTopKeys[] = {
     {kSerfAndConsul, "node_name", "name", R"(write name = "web-1")"},
     {kConsul, "datacenter", "cluster", R"(write cluster = "dc1", and run one for each datacenter)"},
     {kConsul, "locality", "zone", R"(write zone = "a")"},
@@ -133,7 +133,7 @@ constexpr ForeignKeys kTopKeys[] = {
      "", "remove it"},
 };
 
-constexpr ForeignKeys kServiceKeys[] = {
+constexpr MigrationHints kServiceKeys[] = {
     {kConsul, "name", "name", R"(write name = "web")"},
     {kConsul, "port", "port", "write port = 8080"},
     {kConsul, "address", "address", R"(write address = "10.0.0.7")"},
@@ -148,7 +148,7 @@ constexpr ForeignKeys kServiceKeys[] = {
      "remove it"},
 };
 
-constexpr ForeignKeys kCheckKeys[] = {
+constexpr MigrationHints kCheckKeys[] = {
     {kConsul, "http", "check",
      R"(write check = "URL" and check-status = "200,204,429"; use the final URL of a redirect)"},
     {kConsul, "tcp", "check", R"(write check = "tcp:PORT", which uses the instance's address)"},
@@ -186,7 +186,7 @@ std::string NormalizedKey(std::string_view key) {
   return normalized;
 }
 
-KeyHint HintOfRow(const ForeignKeys& row) {
+KeyHint HintOfRow(const MigrationHints& row) {
   const std::string equivalent = row.equivalent;
   const char* const program = row.program.name;
   return {equivalent,
@@ -196,9 +196,9 @@ KeyHint HintOfRow(const ForeignKeys& row) {
           absl::StrCat(row.advice, "; see ", row.program.page, " in the manual")};
 }
 
-std::optional<KeyHint> FindInRows(std::span<const ForeignKeys> rows, std::string_view key) {
+std::optional<KeyHint> FindInRows(std::span<const MigrationHints> rows, std::string_view key) {
   const std::string wanted = NormalizedKey(key);
-  for (const ForeignKeys& row : rows) {
+  for (const MigrationHints& row : rows) {
     for (const absl::string_view each : absl::StrSplit(row.keys, ' ')) {
       if (NormalizedKey({each.data(), each.size()}) == wanted) return HintOfRow(row);
     }

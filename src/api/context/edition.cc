@@ -19,7 +19,7 @@ void Edition::Finish(Reply answer, uint64_t tag) {
   reply.etag = absl::StrCat("W/\"", absl::Hex(tag), "\"");
 }
 
-bool Edition::IsKnownTo(const Request& request) const {
+bool Edition::MatchesIfNoneMatch(const Request& request) const {
   if (reply.etag.empty()) return false;
   // Weak comparison ignores the W/ (RFC 9110, 8.8.3.2).
   const std::string& known = request.if_none_match;
@@ -29,7 +29,7 @@ bool Edition::IsKnownTo(const Request& request) const {
 Reply Edition::ReplyTo(const Request& request) const {
   Reply answer = reply;
   // The server sends no body with a 304, but names its length (RFC 9110, 8.6).
-  if (IsKnownTo(request)) answer.status = 304;
+  if (MatchesIfNoneMatch(request)) answer.status = 304;
   return answer;
 }
 

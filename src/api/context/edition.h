@@ -19,7 +19,7 @@ struct Edition {
   // Stores the finished response. If its status is 200, `tag` becomes its weak ETag.
   void Finish(Reply answer, uint64_t tag);
   // Returns whether the request's If-None-Match header matches the ETag of this response.
-  bool IsKnownTo(const Request& request) const;
+  bool MatchesIfNoneMatch(const Request& request) const;
   // Returns the response, with status 304 if the client already has it.
   Reply ReplyTo(const Request& request) const;
 

@@ -36,7 +36,7 @@ std::shared_ptr<Topic> Topics::Find(const std::string& key, Subject subject,
     found = topics_.emplace(key, std::make_shared<Topic>(subject, make())).first;
   }
   found->second->used_ = backend_->now();
-  PlanCleaning(*found->second);
+  ScheduleCleanup(*found->second);
   return found->second;
 }
 
@@ -57,7 +57,7 @@ void Topics::Publish(Topic& topic, const std::shared_ptr<Edition>& edition) {
     return index < version;
   });
   if (same_at.size() > Topic::kVersionsMax) same_at.erase(same_at.begin());
-  PlanCleaning(topic);
+  ScheduleCleanup(topic);
 }
 
 void Topics::Look(const std::shared_ptr<Topic>& topic) {
@@ -92,7 +92,7 @@ void Topics::LookAtAll(bool is_heartbeat) {
   }
 }
 
-void Topics::PlanCleaning(Topic& topic) {
+void Topics::ScheduleCleanup(Topic& topic) {
   if (cleaning_ != 0 || topics_.size() * kTopicBytes + BytesOf(topic) <= kWorthCleaningBytes)
     return;
   cleaning_ = timers_->Set(backend_->now() + kIdleFor, [this] { DropUnused(); });

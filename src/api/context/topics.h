@@ -79,7 +79,7 @@ class Topics {
 
  private:
   uint64_t VersionOf(Subject subject) const;
-  void PlanCleaning(Topic& topic);
+  void ScheduleCleanup(Topic& topic);
   void DropOldest();
   void DropUnused();
 

@@ -21,7 +21,7 @@ std::string QuoteChoice(const char* kind, const std::vector<std::string>& items)
 
 }  // namespace
 
-Audience Audience::Everybody() {
+Audience Audience::AllExceptLeft() {
   Audience audience;
   audience.is_everybody_ = true;
   return audience;
@@ -61,7 +61,7 @@ absl::StatusOr<bool> Audience::Step(const Backend& backend, std::vector<Listed>*
     if (Matches(*listed)) chosen->push_back(*listed);
     return false;
   }
-  if (chosen->empty() && !is_everybody_) return NobodyMatches();
+  if (chosen->empty() && !is_everybody_) return NoMatchError();
   return true;
 }
 
@@ -75,7 +75,7 @@ bool Audience::Matches(const Listed& listed) const {
   return (names_.empty() && globs_.empty()) || std::ranges::any_of(globs_, fits);
 }
 
-absl::Status Audience::NobodyMatches() const {
+absl::Status Audience::NoMatchError() const {
   return Error(errors::kNoSuchMember,
                words_.empty() ? "no member is up" : "no live member has " + words_,
                "list the members and their tags with 'muster members'");

@@ -21,7 +21,7 @@ namespace muster::api {
 class Audience {
  public:
   // Selects all members that have not left the cluster.
-  static Audience Everybody();
+  static Audience AllExceptLeft();
   // Selects the members that match all `tags` and, unless `members` is empty, one of its names, ids
   // or globs. Returns kInvalidArgument if a filter is invalid.
   static absl::StatusOr<Audience> Of(const std::vector<std::string>& tags,
@@ -35,7 +35,7 @@ class Audience {
  private:
   Audience() = default;
   bool Matches(const Listed& listed) const;
-  absl::Status NobodyMatches() const;
+  absl::Status NoMatchError() const;
 
   bool is_everybody_ = false;
   TagFilter tags_;

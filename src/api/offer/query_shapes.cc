@@ -25,7 +25,7 @@ void SetQueryPayload(std::string&& bytes, auto* answer) {
 
 }  // namespace
 
-std::string_view ResultWord(QueryStatus status) {
+std::string_view QueryResultName(QueryStatus status) {
   switch (status) {
     case QueryStatus::kAnswered:
       return kQueryAnswered;
@@ -84,7 +84,7 @@ std::string ResultDetail(const core::QueryResult& result) {
 
 QueryResultAnswer ResultShape(core::QueryResult result) {
   QueryResultAnswer answer;
-  answer.result = ResultWord(result.status);
+  answer.result = QueryResultName(result.status);
   if (result.status != QueryStatus::kAnswered) answer.detail = ResultDetail(result);
   const bool has_failed = result.status == QueryStatus::kFailed;
   if (has_failed && result.exit_code != 0) answer.exit_code = result.exit_code;

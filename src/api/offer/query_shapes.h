@@ -20,7 +20,7 @@ inline constexpr const char* kQueryResults[] = {kQueryAnswered, kQueryFailed, kQ
                                                 kQueryDropped};
 
 // Returns the API's name for `status`, which is one of kQueryResults.
-std::string_view ResultWord(core::QueryResult::Status status);
+std::string_view QueryResultName(core::QueryResult::Status status);
 // Explains why a member did not respond successfully, or returns an empty string if it did. Equal
 // causes have equal texts, so that clients can group them.
 std::string ResultDetail(const core::QueryResult& result);

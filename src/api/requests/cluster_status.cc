@@ -22,7 +22,7 @@ class StatusQuery : public QueryRun {
  public:
   StatusQuery(Context& context, const Call& call, Duration timeout)
       : QueryRun(context, &context.queries.of_status, call,
-                 {Audience::Everybody(), std::string(Queries::kSummary), "", timeout}) {
+                 {Audience::AllExceptLeft(), std::string(Queries::kSummary), "", timeout}) {
     frame_.cluster = backend().cluster();
     frame_.self = backend().self().ToHex();
   }
@@ -30,7 +30,7 @@ class StatusQuery : public QueryRun {
  private:
   void OnBegin(size_t, size_t up) override { frame_.asked = static_cast<int64_t>(up); }
   void OnResult(const core::QueryResult& result) override {
-    frame_.timed_out |= ResultWord(result.status) == kQuerySilent;
+    frame_.timed_out |= QueryResultName(result.status) == kQuerySilent;
   }
   // Status and version are those at the beginning: the status says whether the member was asked.
   Json RowJson(const Listed& listed, core::QueryResult result, TimePoint at) override {
@@ -48,7 +48,7 @@ class StatusQuery : public QueryRun {
                   .detail = "this agent cannot parse its response"};
       }
     }
-    row.result = ResultWord(result.status);
+    row.result = QueryResultName(result.status);
     if (!row.load) row.detail = ResultDetail(result);
     return ToJson(std::move(row));
   }

@@ -17,31 +17,31 @@
 namespace muster::api {
 namespace {
 
-struct Namesake {
+struct NameMatch {
   HostId id;
   MemberReference shown;
 };
 
 // The members whose names match.
-struct Namesakes {
-  std::vector<Namesake> live;
-  std::vector<Namesake> failed;  // also those that are not back after a restart
-  std::vector<Namesake> left;
+struct NameMatches {
+  std::vector<NameMatch> live;
+  std::vector<NameMatch> failed;  // also those that are not back after a restart
+  std::vector<NameMatch> left;
 };
 
-Namesake NamesakeAt(const Backend& backend, size_t index) {
+NameMatch NameMatchAt(const Backend& backend, size_t index) {
   const HostId id = backend.view(index).id();
   return {id, ReferTo(backend, id)};
 }
 
-Namesakes FindNamesakes(const Backend& backend, const Pattern& pattern) {
-  Namesakes found;
+NameMatches FindNameMatches(const Backend& backend, const Pattern& pattern) {
+  NameMatches found;
   for (size_t i = 0; i < backend.size(); ++i) {
     if (!pattern.Matches(backend.name(i))) continue;
     const core::MemberView member = backend.view(i);
-    if (member.state == wire::State::kFailed) found.failed.push_back(NamesakeAt(backend, i));
-    if (member.state == wire::State::kLeft) found.left.push_back(NamesakeAt(backend, i));
-    if (!member.is_tombstone() && found.live.empty()) found.live.push_back(NamesakeAt(backend, i));
+    if (member.state == wire::State::kFailed) found.failed.push_back(NameMatchAt(backend, i));
+    if (member.state == wire::State::kLeft) found.left.push_back(NameMatchAt(backend, i));
+    if (!member.is_tombstone() && found.live.empty()) found.live.push_back(NameMatchAt(backend, i));
   }
   const auto add_absent = [&](const wire::Update& member) {
     const wire::Attributes known = member.attributes.value_or(wire::Attributes());
@@ -55,7 +55,7 @@ Namesakes FindNamesakes(const Backend& backend, const Pattern& pattern) {
   return found;
 }
 
-struct Expulsion {
+struct ForceLeaveAction {
   Backend& backend;
   bool prune = false;
   bool evict = false;
@@ -66,9 +66,9 @@ struct Expulsion {
   }
 
   // `meant` is not empty.
-  Reply Run(const std::vector<Namesake>& meant, const std::vector<Namesake>& live = {}) const {
+  Reply Run(const std::vector<NameMatch>& meant, const std::vector<NameMatch>& live = {}) const {
     std::vector<MemberReference> others;
-    for (const Namesake& member : meant) {
+    for (const NameMatch& member : meant) {
       if (const absl::Status done = Remove(member.id); !done.ok()) return MakeError(done);
       if (member.id != meant[0].id) others.push_back(member.shown);
     }
@@ -86,7 +86,7 @@ struct Expulsion {
                         absl::StrCat("cannot evict members by the pattern '", text, "'"),
                         "omit --evict (evict=1), or name one member"});
     }
-    Namesakes found = FindNamesakes(backend, *pattern);
+    NameMatches found = FindNameMatches(backend, *pattern);
     if (prune) found.failed.insert(found.failed.end(), found.left.begin(), found.left.end());
     if (!found.failed.empty()) return Run(found.failed);
     return MakeError({errors::kNoSuchMember, absl::StrCat("no failed member matches '", text, "'"),
@@ -99,7 +99,7 @@ struct Expulsion {
       return MakeReply(ForceLeaveAnswer{static_cast<const MemberStatus&>(*superseded), prune});
     }
     const absl::StatusOr<Pattern> name = Pattern::Glob(text);
-    const Namesakes found = name.ok() ? FindNamesakes(backend, *name) : Namesakes();
+    const NameMatches found = name.ok() ? FindNameMatches(backend, *name) : NameMatches();
     if (!found.failed.empty()) return Run(found.failed, found.live);
     if (!found.left.empty()) {
       if (!evict || found.live.empty()) return Run(found.left, found.live);
@@ -110,14 +110,14 @@ struct Expulsion {
                                      found.live[0].shown.id)});
     }
     const absl::StatusOr<size_t> index = FindMember(backend, text);
-    return index.ok() ? Run({NamesakeAt(backend, *index)}) : MemberError(index.status());
+    return index.ok() ? Run({NameMatchAt(backend, *index)}) : MemberError(index.status());
   }
 };
 
 }  // namespace
 
 Outcome DoForceLeave(Context& context, Call& call) {
-  Expulsion expulsion{context.backend};
+  ForceLeaveAction expulsion{context.backend};
   MUSTER_ASSIGN_OR_RETURN(expulsion.prune, call.target().Flag("prune"));
   MUSTER_ASSIGN_OR_RETURN(expulsion.evict, call.target().Flag("evict"));
   const bool is_pattern = call.subject().find_first_of("*?[") != std::string::npos;

@@ -102,7 +102,7 @@ class MemberListEditor : public Editor {
       return last_ && roster_number_ == rosters_->number() && frame_news_ == news.value();
     };
     Need need = reader == nullptr ? Need::kVersion : Need::kAll;
-    if (reader != nullptr && is_right() && last_->IsKnownTo(*reader))
+    if (reader != nullptr && is_right() && last_->MatchesIfNoneMatch(*reader))
       need = Need::kAllButRoundTrips;
     const std::shared_ptr<Roster>& roster = rosters_->Current(need);
     if (is_right()) return last_;

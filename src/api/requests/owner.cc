@@ -106,7 +106,7 @@ class OwnerSearch {
       return kLater;
     const Backend& backend = context_.backend;
     if (filter_.near_min() > 0) answer_.near = choice_.stays_near();
-    const Drawing& drawing = answer_.near.value_or(false) ? near_ : all_;
+    const OwnerSelection& drawing = answer_.near.value_or(false) ? near_ : all_;
     answer_.candidates = drawing.candidates;
     if (const std::optional<model::Rendezvous::Candidate>& owner = drawing.rendezvous.owner()) {
       answer_.member = ReferTo(backend, owner->member);
@@ -122,7 +122,7 @@ class OwnerSearch {
   }
 
  private:
-  struct Drawing {
+  struct OwnerSelection {
     model::Rendezvous rendezvous;
     int64_t candidates = 0;
 
@@ -142,7 +142,7 @@ class OwnerSearch {
   const Context& context_;
   ServiceFilter filter_;
   CandidateWalk walk_;
-  Drawing all_, near_;
+  OwnerSelection all_, near_;
   std::shared_ptr<const std::string> own_zone_;  // `choice_` points to it, and this object moves
   NearChoice choice_;
   OwnerAnswer answer_;
@@ -178,7 +178,7 @@ class OwnersSearch {
     const Address address =
         candidate.port == 0 ? host.address : AddressOfServer(backend_, candidate);
     candidates_.emplace_back(candidate.member, address);
-    places_.push_back(model::RingPlace::Of(host.name, wire::ZoneOf(host.tags), address));
+    places_.push_back(model::OwnerCandidate::Of(host.name, wire::ZoneOf(host.tags), address));
   }
 
   const Backend& backend_;
@@ -187,7 +187,7 @@ class OwnersSearch {
   size_t count_;
   CandidateWalk walk_;
   std::vector<std::pair<HostId, Address>> candidates_;
-  std::vector<model::RingPlace> places_;  // in the same order
+  std::vector<model::OwnerCandidate> places_;  // in the same order
 };
 
 }  // namespace

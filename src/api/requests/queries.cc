@@ -35,7 +35,7 @@ class UserQuery : public QueryRun {
     frame_.asked = static_cast<int64_t>(members);
   }
   void OnResult(const core::QueryResult& result) override {
-    const std::string_view word = ResultWord(result.status);
+    const std::string_view word = QueryResultName(result.status);
     ++counts_.results[word];
     frame_.answered += word == kQueryAnswered ? 1 : 0;
     frame_.timed_out |= word == kQuerySilent;

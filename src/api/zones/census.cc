@@ -93,7 +93,7 @@ LostZone ZoneCensus::Describe(const std::string& name, const Zone& zone) const {
 }
 
 // If all other zones go silent at once, one broken link is likelier than several.
-void ZoneCensus::BlameOwnLink(std::vector<LostZone>* lost) const {
+void ZoneCensus::AttributeToLocalLink(std::vector<LostZone>* lost) const {
   if (far_up_ > 0 || lost->empty()) return;
   const int64_t last_us = std::ranges::max(*lost, {}, &LostZone::last_us).last_us;
   const auto is_with_last = [&](const LostZone& zone) {
@@ -116,7 +116,7 @@ std::vector<LostZone> ZoneCensus::Lost() const {
     if (candidate.members < kFailuresMin || zone.last_spoke_us > candidate.last_us) continue;
     lost.push_back(std::move(candidate));
   }
-  BlameOwnLink(&lost);
+  AttributeToLocalLink(&lost);
   return lost;
 }
 

@@ -62,7 +62,7 @@ class ZoneCensus {
   };
 
   LostZone Describe(const std::string& name, const Zone& zone) const;
-  void BlameOwnLink(std::vector<LostZone>* lost) const;
+  void AttributeToLocalLink(std::vector<LostZone>* lost) const;
 
   std::string own_zone_;
   int64_t together_us_;  // failures within this interval count as one outage

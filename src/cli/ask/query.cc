@@ -183,7 +183,7 @@ Outcome RunQuery(Context& context, const QueryOptions& options) {
   WarnOfFilters(context.output, filters::Names::kMembers, "", options.tags);
   Result<api::QueryRequest> request = RequestOfQuery(context, options);
   if (!request.ok()) return request.failure();
-  const Result<Duration> time = QueryTime(context);
+  const Result<Duration> time = EffectiveQueryTimeout(context);
   if (!time.ok()) return time.failure();
   request->timeout = absl::StrCat(time->millis_ceil(), "ms");
   const std::string body = BodyOf(*std::move(request));

@@ -37,7 +37,7 @@ std::string RemedyOfResult(const std::string& result, const std::string& member)
 
 }  // namespace
 
-Result<Duration> QueryTime(Context& context) {
+Result<Duration> EffectiveQueryTimeout(Context& context) {
   if (!context.timeout_given) {
     const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
     if (!status.ok()) return status.failure();

@@ -17,7 +17,7 @@ namespace muster::cli {
 inline constexpr Duration kQueryOvertime = Duration::Seconds(5);
 
 // Returns how long members may take to respond, based on --timeout or else on the cluster's size.
-Result<Duration> QueryTime(Context& context);
+Result<Duration> EffectiveQueryTimeout(Context& context);
 
 // Maps each unsuccessful result, such as "no_handler", to the names of the members that had it.
 using Unanswered = std::map<std::string, std::vector<std::string>>;

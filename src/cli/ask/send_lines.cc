@@ -31,7 +31,7 @@ constexpr Duration kPauseWhenRefused = Duration::Millis(100);
 
 class LineSender {
  public:
-  LineSender(Context& context, const LinesOrder& order) : context_(context), order_(order) {}
+  LineSender(Context& context, const SendLinesOptions& order) : context_(context), order_(order) {}
 
   Outcome Run() {
     std::string input;
@@ -150,7 +150,7 @@ class LineSender {
   }
 
   Context& context_;
-  const LinesOrder& order_;
+  const SendLinesOptions& order_;
   std::deque<std::string> waiting_;  // as JSON
   size_t sent_ = 0;
   bool is_open_ = false;  // the last request got no answer
@@ -158,7 +158,7 @@ class LineSender {
 
 }  // namespace
 
-Outcome SendLines(Context& context, const LinesOrder& order) {
+Outcome SendLines(Context& context, const SendLinesOptions& order) {
   return LineSender(context, order).Run();
 }
 

@@ -8,7 +8,7 @@
 namespace muster::cli {
 
 // The options of `muster send NAME - --lines`.
-struct LinesOrder {
+struct SendLinesOptions {
   std::string name;
   std::string key;       // the event key for all events; may be empty
   bool is_text = false;  // strip a byte order mark, and accept CRLF line endings
@@ -16,6 +16,6 @@ struct LinesOrder {
 
 // Sends each line of standard input as an event, in order and as soon as it has been read. Prints
 // the event ids.
-Outcome SendLines(Context& context, const LinesOrder& order);
+Outcome SendLines(Context& context, const SendLinesOptions& order);
 
 }  // namespace muster::cli

@@ -91,7 +91,7 @@ Unanswered UnansweredOfAll(const api::ClusterStatusAnswer& all) {
 }  // namespace
 
 Outcome RunStatusOfAll(Context& context) {
-  const Result<Duration> time = QueryTime(context);
+  const Result<Duration> time = EffectiveQueryTimeout(context);
   if (!time.ok()) return time.failure();
   const std::string path =
       WithQuery("/v1/status/all", {{"timeout", absl::StrCat(time->millis_ceil(), "ms")}});

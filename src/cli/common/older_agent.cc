@@ -13,7 +13,7 @@ namespace muster::cli {
 namespace {
 
 // What commands send, and the first agents did not know.
-struct Novelty {
+struct VersionedFeature {
   std::string_view path;  // its beginning
   std::string part;       // of the path or the body
   std::string command;
@@ -22,8 +22,8 @@ struct Novelty {
 };
 
 // The newest come first.
-std::vector<Novelty> Novelties() {
-  std::vector<Novelty> all = {
+std::vector<VersionedFeature> VersionedFeatures() {
+  std::vector<VersionedFeature> all = {
       {"/v1/", "negation=", "... --tag KEY!=VALUE or !KEY", "0.14.0"},
       // The usual remedy would apply the new name without the choice.
       {"/v1/restart", "cluster_data=", "restart --cluster-data", "0.13.0",
@@ -47,10 +47,9 @@ std::vector<Novelty> Novelties() {
   // `run` sends the attributes of the service, but not those of its check.
   for (const model::ServiceField& field : model::ServiceFields()) {
     if (field.subject != model::ServiceField::kService || field.since == nullptr) continue;
-    const Novelty added = {"/v1/services/",
-                           '"' + field.json_key() + "\":", "run --" + std::string(field.key),
-                           field.since};
-    const auto peer = std::ranges::find_if(all, [&added](const Novelty& each) {
+    const VersionedFeature added = {"/v1/services/", '"' + field.json_key() + "\":",
+                                    "run --" + std::string(field.key), field.since};
+    const auto peer = std::ranges::find_if(all, [&added](const VersionedFeature& each) {
       return each.path == added.path && each.version == added.version;
     });
     all.insert(peer == all.end() ? all.begin() : peer, added);
@@ -67,7 +66,7 @@ std::string NegationParameter(const std::vector<std::string>& tags) {
 
 Failure ExplainOlderAgent(Failure failure, const std::string& url, const SentRequest& sent) {
   if (!IsUnknownToAgent(failure)) return failure;
-  for (const Novelty& each : Novelties()) {
+  for (const VersionedFeature& each : VersionedFeatures()) {
     const bool has_part = sent.path.find(each.part) != std::string_view::npos ||
                           sent.body.find(each.part) != std::string_view::npos;
     if (!sent.path.starts_with(each.path) || !has_part) continue;

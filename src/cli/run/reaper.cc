@@ -237,7 +237,7 @@ class Reaper {
   const Application& app_;
   int channel_;
   int child_signals_ = -1;
-  runtime::Lifeline lifeline_;  // signals the command if the reaper itself is killed
+  runtime::ParentDeathSignal lifeline_;  // signals the command if the reaper itself is killed
   pid_t command_ = 0;
   std::set<pid_t> commands_;  // the running command, or the orphans that have replaced it
   std::set<std::pair<pid_t, int>> sent_to_wrappers_;

@@ -56,12 +56,12 @@ void DeferAlarm() {
 }
 
 // Lends our terminal to a command that asks for it, as sudo and ssh do for a password.
-class TerminalLoan {
+class TerminalHandover {
  public:
-  TerminalLoan() = default;
-  TerminalLoan(const TerminalLoan&) = delete;
-  TerminalLoan& operator=(const TerminalLoan&) = delete;
-  ~TerminalLoan() {
+  TerminalHandover() = default;
+  TerminalHandover(const TerminalHandover&) = delete;
+  TerminalHandover& operator=(const TerminalHandover&) = delete;
+  ~TerminalHandover() {
     if (terminal_ < 0) return;
     if (is_lent_) {
       // Otherwise the kernel would stop us, because we are in the background now.
@@ -85,7 +85,7 @@ class TerminalLoan {
 };
 
 [[noreturn]] void BecomeShell(const ShellCommand& command, int input, int output,
-                              const sigset_t& blocked, const runtime::Lifeline& lifeline) {
+                              const sigset_t& blocked, const runtime::ParentDeathSignal& lifeline) {
   lifeline.Tie(-getpid());
   runtime::CloseOwnDescriptorsOnExec();
   dup2(input, STDIN_FILENO);
@@ -159,7 +159,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
     groups.Signal(SIGCONT);
     if (kill_at.is_never()) kill_at = runtime::MonotonicNow() + kTimeToEnd;
   };
-  TerminalLoan terminal;
+  TerminalHandover terminal;
   ShellEnd end;
   int status = 0;
   for (pid_t changed = 0; changed == 0 || (changed == shell && WIFSTOPPED(status));) {
@@ -195,7 +195,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
 }  // namespace
 
 std::optional<int> RunShellCommand(const ShellCommand& command) {
-  runtime::Lifeline lifeline;
+  runtime::ParentDeathSignal lifeline;
   if (lifeline.Open(SIGKILL) != 0) return kNoShell;
   const int input = runtime::OpenMemoryFile(command.input);
   if (input < 0) return kNoShell;

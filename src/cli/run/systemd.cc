@@ -74,12 +74,12 @@ std::string NotifyRelay::Open() {
     return "";
   }
   uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
-    static_cast<NotifyRelay*>(poll->data)->PassOne();
+    static_cast<NotifyRelay*>(poll->data)->RelayOneMessage();
   });
   return "@" + std::string(address.sun_path + 1, size - offsetof(sockaddr_un, sun_path) - 1);
 }
 
-bool NotifyRelay::PassOne() {
+bool NotifyRelay::RelayOneMessage() {
   char text[4096];  // as much as systemd reads
   alignas(cmsghdr) char
       control[CMSG_SPACE(sizeof(ucred)) + CMSG_SPACE(sizeof(int) * kFilesInMessageMax)];
@@ -110,7 +110,7 @@ bool NotifyRelay::PassOne() {
 
 void NotifyRelay::Close() {
   if (fd_ < 0) return;
-  for (int i = 0; i < kMessagesInTurnMax && PassOne(); ++i) {
+  for (int i = 0; i < kMessagesInTurnMax && RelayOneMessage(); ++i) {
   }
   manager_.Close();
   poll_.Close();

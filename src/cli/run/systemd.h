@@ -39,7 +39,7 @@ class NotifyRelay {
 
  private:
   // Reads one message, and relays it if its sender is trusted. Returns false if none is pending.
-  bool PassOne();
+  bool RelayOneMessage();
 
   uv_loop_t* loop_;
   const bool has_manager_;

@@ -25,7 +25,7 @@ constexpr size_t kTabStop = 8;
 constexpr std::string_view kAnswerMargin = "  | ";
 
 struct ResultGroup {
-  const QueryResults::Said* said;
+  const QueryResults::ResultGroupKey* said;
   std::vector<std::string> names;       // in natural order
   std::vector<std::string> rows = {};   // of its text, escaped
   std::string before = {}, after = {};  // notes about the text
@@ -169,7 +169,7 @@ std::string ListNames(std::vector<std::string> names, size_t max) {
 }
 
 void QueryResults::Add(const api::QueryResultAnswer& result) {
-  Said said{result.result, result.detail.value_or(""), result.payload.value_or("")};
+  ResultGroupKey said{result.result, result.detail.value_or(""), result.payload.value_or("")};
   if (result.payload_base64 && !absl::Base64Unescape(*result.payload_base64, &said.bytes)) {
     said.bytes = *result.payload_base64;
   }

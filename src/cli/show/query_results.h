@@ -28,16 +28,16 @@ class QueryResults {
   size_t different_answers() const;
 
   // The result that all members of a group have in common.
-  struct Said {
+  struct ResultGroupKey {
     std::string result;  // includes the exit code, if there is one
     std::string detail;
     std::string bytes;  // the payload; if it is text, the final newline is removed
     bool is_binary = false;
-    auto operator<=>(const Said&) const = default;  // NOLINT(modernize-use-nullptr)
+    auto operator<=>(const ResultGroupKey&) const = default;  // NOLINT(modernize-use-nullptr)
   };
 
  private:
-  std::map<Said, std::vector<std::string>> names_;
+  std::map<ResultGroupKey, std::vector<std::string>> names_;
 };
 
 }  // namespace muster::cli

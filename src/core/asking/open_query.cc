@@ -8,7 +8,7 @@
 
 namespace muster::core::asking {
 
-OpenQuery::OpenQuery(const GuestTools& tools, QueryMailer* mailer, const QueryRef& ref, Query query)
+OpenQuery::OpenQuery(const GuestTools& tools, QuerySender* mailer, const QueryRef& ref, Query query)
     : tools_(tools),
       mailer_(*mailer),
       ref_(ref),
@@ -95,9 +95,9 @@ size_t OpenQuery::SendBatch(Duration hop_time) {
   if (line_.empty()) return 0;
   Member& member = members_[line_.front()];
   if (!CanAnswer(&member)) return 1;
-  const Parcel::Pieces& wanted =
+  const FragmentedPayload::Pieces& wanted =
       member.answer != nullptr ? member.answer->parcel.missing() : member.wanted;
-  member.batch = static_cast<uint8_t>(std::clamp<size_t>(wanted.size(), 1, QueryMailer::kBatchMax));
+  member.batch = static_cast<uint8_t>(std::clamp<size_t>(wanted.size(), 1, QuerySender::kBatchMax));
   const QueryRef ref = Stamp(&member, Stage::kBatch, hop_time);
   if (member.answer != nullptr) {
     mailer_.Send(member.id, Fetch{ref, wanted});
@@ -124,7 +124,7 @@ OpenQuery::Member* OpenQuery::Hear(const HostId& from, const QueryRef& ref) {
   return found->stage == Stage::kDone ? nullptr : &*found;
 }
 
-void OpenQuery::LineUp(Member* member, const QueryRef& ref) {
+void OpenQuery::QueueForBatch(Member* member, const QueryRef& ref) {
   member->so_far = Status::kInTransit;
   const bool is_in_batch = member->stage == Stage::kBatch;
   if (member->stage == Stage::kInLine || (is_in_batch && ref.stamp != member->stamp)) return;
@@ -142,7 +142,7 @@ void OpenQuery::On(const HostId& from, const Progress& progress) {
   if (member->answer != nullptr || member->so_far == Status::kRunning) return;
   if (progress.stage == Progress::kReceiving) {
     member->wanted = progress.missing;
-    return LineUp(member, progress.ref);
+    return QueueForBatch(member, progress.ref);
   }
   member->so_far = progress.stage == Progress::kBusy ? Status::kBusy : Status::kRunning;
   if (member->stage == Stage::kBatch) Enter(Stage::kRequest, member);
@@ -151,9 +151,9 @@ void OpenQuery::On(const HostId& from, const Progress& progress) {
 void OpenQuery::On(const HostId& from, const Reply& reply) {
   Member* const member = Hear(from, reply.ref);
   if (member == nullptr) return;
-  if (member->answer != nullptr) return LineUp(member, reply.ref);
+  if (member->answer != nullptr) return QueueForBatch(member, reply.ref);
   QueryResult result{.status = static_cast<Status>(reply.status), .exit_code = reply.exit_code};
-  if (reply.head.bytes() <= Parcel::kPieceBytes) {
+  if (reply.head.bytes() <= FragmentedPayload::kPieceBytes) {
     result.detail = reply.head.piece.substr(0, reply.head.label_bytes);
     result.data = reply.head.piece.substr(reply.head.label_bytes);
     return Finish(member, std::move(result));
@@ -163,8 +163,9 @@ void OpenQuery::On(const HostId& from, const Reply& reply) {
     return Finish(member, {Status::kDropped});
   }
   long_bytes_ += reply.head.bytes();
-  member->answer = std::make_unique<LongAnswer>(LongAnswer{std::move(result), Parcel(reply.head)});
-  LineUp(member, {.stamp = member->stamp});  // a batch of the query has done its work
+  member->answer =
+      std::make_unique<LongAnswer>(LongAnswer{std::move(result), FragmentedPayload(reply.head)});
+  QueueForBatch(member, {.stamp = member->stamp});  // a batch of the query has done its work
 }
 
 void OpenQuery::On(const HostId& from, const AnswerPiece& piece) {
@@ -178,7 +179,7 @@ void OpenQuery::On(const HostId& from, const AnswerPiece& piece) {
     mailer_.Send(from, Fetch{ref_});
     Finish(member, std::move(answer.result));
   } else if (piece.ref.stamp != 0) {
-    LineUp(member, piece.ref);
+    QueueForBatch(member, piece.ref);
   }
 }
 

@@ -29,7 +29,7 @@ class OpenQuery {
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
   // `ref` holds the lane and number that the owner has assigned to this query.
-  OpenQuery(const GuestTools& tools, QueryMailer* mailer, const QueryRef& ref, Query query);
+  OpenQuery(const GuestTools& tools, QuerySender* mailer, const QueryRef& ref, Query query);
 
   uint64_t id() const { return id_; }
   bool Is(const QueryRef& ref) const { return ref.lane == ref_.lane && ref.number == ref_.number; }
@@ -61,17 +61,17 @@ class OpenQuery {
   enum class Stage : uint8_t { kRequest, kInLine, kBatch, kDone };
   struct LongAnswer {
     QueryResult result;  // `data` and `detail` are set after reassembly
-    Parcel parcel;
+    FragmentedPayload parcel;
   };
   struct Member {
     HostId id;
     uint64_t boot = 0;   // identifies the queried process; 0 before the first request
     uint64_t stamp = 0;  // QueryRef::stamp of the last transmission
     Stage stage = Stage::kRequest;
-    Status so_far = Status::kSilent;  // the result if the query timed out now
-    uint8_t silences = 0;             // the exponent of the retry back-off
-    uint8_t batch = 0;                // fragments in flight during kBatch
-    Parcel::Pieces wanted = {};       // query fragments that the member lacks
+    Status so_far = Status::kSilent;        // the result if the query timed out now
+    uint8_t silences = 0;                   // the exponent of the retry back-off
+    uint8_t batch = 0;                      // fragments in flight during kBatch
+    FragmentedPayload::Pieces wanted = {};  // query fragments that the member lacks
     std::unique_ptr<LongAnswer> answer = nullptr;
   };
 
@@ -84,15 +84,15 @@ class OpenQuery {
   QueryRef Stamp(Member* member, Stage stage, Duration hop_time);
   void Enter(Stage stage, Member* member);
   // Queues the member for its next batch of fragments, unless the response `ref` is outdated.
-  void LineUp(Member* member, const QueryRef& ref);
+  void QueueForBatch(Member* member, const QueryRef& ref);
   void Finish(Member* member, QueryResult result);
   uint32_t IndexOf(const Member* member) const;
 
   GuestTools tools_;
-  QueryMailer& mailer_;
+  QuerySender& mailer_;
   const QueryRef ref_;
   const uint64_t id_;
-  const Parcel parcel_;
+  const FragmentedPayload parcel_;
   const TimePoint began_;
   const TimePoint until_;
   std::vector<Member> members_;  // sorted by id

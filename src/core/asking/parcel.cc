@@ -4,30 +4,32 @@
 
 namespace muster::core::asking {
 
-Parcel::Parcel(std::string_view label, std::string_view data) : label_bytes_(label.size()) {
+FragmentedPayload::FragmentedPayload(std::string_view label, std::string_view data)
+    : label_bytes_(label.size()) {
   MUSTER_CHECK(label.size() <= kQueryLabelBytesMax && data.size() <= kQueryBytesMax);
   bytes_.reserve(label.size() + data.size());
   bytes_.append(label).append(data);
 }
 
-Parcel::Parcel(const Head& head) : bytes_(head.bytes(), '\0'), label_bytes_(head.label_bytes) {
+FragmentedPayload::FragmentedPayload(const Head& head)
+    : bytes_(head.bytes(), '\0'), label_bytes_(head.label_bytes) {
   for (size_t index = 0; index < count(); ++index) missing_.Flip(index);
   Add(0, head.piece);
 }
 
-void Parcel::Add(size_t index, std::string_view bytes) {
+void FragmentedPayload::Add(size_t index, std::string_view bytes) {
   if (index >= count() || !missing_.contains(index) || bytes.size() < piece(index).size()) return;
   bytes.copy(bytes_.data() + index * kPieceBytes, piece(index).size());
   missing_.Flip(index);
 }
 
-void Parcel::Clear() {
+void FragmentedPayload::Clear() {
   std::string().swap(bytes_);
   label_bytes_ = 0;
   missing_ = Pieces();
 }
 
-std::string_view Parcel::piece(size_t index) const {
+std::string_view FragmentedPayload::piece(size_t index) const {
   return std::string_view(bytes_).substr(index * kPieceBytes, kPieceBytes);
 }
 

@@ -15,7 +15,7 @@ namespace muster::core::asking {
 // A query or response, split into fragments ("pieces") that each fit a datagram and can arrive in
 // any order. It holds a label (the query name, or the response's error detail) followed by the
 // data. Read label() and data() only once missing() is empty.
-class Parcel {
+class FragmentedPayload {
  public:
   static constexpr size_t kPieceBytes = kShortAnswerBytesMax;
   static constexpr size_t kBytesMax = kQueryLabelBytesMax + kQueryBytesMax;
@@ -57,11 +57,11 @@ class Parcel {
   };
   static_assert(kBytesMax <= kPieceBytes * 8 * sizeof(Pieces));
 
-  Parcel() = default;
+  FragmentedPayload() = default;
   // Creates a complete payload for sending.
-  Parcel(std::string_view label, std::string_view data);
+  FragmentedPayload(std::string_view label, std::string_view data);
   // Starts the reassembly of a received payload.
-  explicit Parcel(const Head& head);
+  explicit FragmentedPayload(const Head& head);
 
   // Stores a fragment, unless it is a duplicate, out of range or too short. Extra bytes are
   // ignored, because a later version may append fields.

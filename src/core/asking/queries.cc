@@ -69,9 +69,9 @@ bool Queries::OnPacket(const HostId& from, std::string_view body) {
 }
 
 bool Queries::has_room_for_batch() const {
-  size_t pieces = QueryMailer::kBatchMax;
+  size_t pieces = QuerySender::kBatchMax;
   for (const auto& query : lanes_) pieces += query == nullptr ? 0 : query->pieces_under_way();
-  return pieces <= kBatchesMax * QueryMailer::kBatchMax;
+  return pieces <= kBatchesMax * QuerySender::kBatchMax;
 }
 
 TimePoint Queries::next(TimePoint pause_until) const {
@@ -104,7 +104,8 @@ size_t Queries::Send(size_t room) {
 size_t Queries::Run(size_t room) {
   responder_.Run();
   if (open_ > 0) room = Send(room);
-  for (const std::string& body : mailer_.TakeOwnMail()) OnPacket(tools_.turn.identity.id, body);
+  for (const std::string& body : mailer_.TakeLoopbackMessages())
+    OnPacket(tools_.turn.identity.id, body);
   for (std::unique_ptr<OpenQuery>& query : lanes_) {
     if (query == nullptr || tools_.turn.now < query->end()) continue;
     std::exchange(query, nullptr)->End();

@@ -51,7 +51,7 @@ class Queries : public QueryPort {
   bool has_room_for_batch() const;
 
   GuestTools tools_;
-  QueryMailer mailer_;
+  QuerySender mailer_;
   Responder responder_;
   std::array<std::unique_ptr<OpenQuery>, kQueriesMax> lanes_;
   size_t open_ = 0;

@@ -17,11 +17,11 @@ namespace muster::core::asking {
 
 // Sends query messages to members by id. Messages to the local member are queued, so that it can be
 // queried like any other. The owner must deliver them with TakeLoopbackMessages().
-class QueryMailer {
+class QuerySender {
  public:
   static constexpr size_t kBatchMax = 16;  // fragments per batch
 
-  explicit QueryMailer(const GuestTools& tools)
+  explicit QuerySender(const GuestTools& tools)
       : tools_(tools), mailer_(&tools.turn, tools.view, tools.part) {}
 
   template <typename Message>
@@ -35,8 +35,8 @@ class QueryMailer {
 
   // Sends up to kBatchMax of the `wanted` fragments. Only the last one carries the stamp.
   template <typename Message>
-  void SendBatch(const HostId& to, const QueryRef& ref, const Parcel& parcel,
-                 const Parcel::Pieces& wanted) {
+  void SendBatch(const HostId& to, const QueryRef& ref, const FragmentedPayload& parcel,
+                 const FragmentedPayload::Pieces& wanted) {
     size_t left = 0;
     for (size_t index = 0; index < parcel.count(); ++index) left += wanted.contains(index) ? 1 : 0;
     left = std::min(left, kBatchMax);
@@ -48,7 +48,7 @@ class QueryMailer {
   }
 
   bool has_own_mail() const { return !to_self_.empty(); }
-  std::vector<std::string> TakeOwnMail() { return std::exchange(to_self_, {}); }
+  std::vector<std::string> TakeLoopbackMessages() { return std::exchange(to_self_, {}); }
 
   void AddRoundTrip(const HostId& to, Duration round_trip) {
     if (to != tools_.turn.identity.id) mailer_.AddRoundTrip(round_trip);

@@ -38,7 +38,7 @@ struct Request {
   QueryRef ref;
   uint64_t boot = 0;  // identifies the only agent process that may accept the query
   uint32_t left_ms = 0;
-  Parcel::Head head = {};
+  FragmentedPayload::Head head = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -54,7 +54,7 @@ struct Request {
 struct Fetch {
   static constexpr uint8_t kKind = 4;
   QueryRef ref;
-  Parcel::Pieces missing = {};
+  FragmentedPayload::Pieces missing = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -71,7 +71,8 @@ struct Progress {
   enum Stage : uint8_t { kRunning, kReceiving, kBusy, kOtherRun };
   QueryRef ref;
   uint8_t stage = kRunning;
-  Parcel::Pieces missing = {};  // for kReceiving: the query fragments that are still needed
+  FragmentedPayload::Pieces missing =
+      {};  // for kReceiving: the query fragments that are still needed
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -87,7 +88,7 @@ struct Reply {
   QueryRef ref;
   uint8_t status = 0;  // QueryResult::Status
   uint32_t exit_code = 0;
-  Parcel::Head head = {};
+  FragmentedPayload::Head head = {};
 
   template <typename Fields>
   void Visit(Fields& f) {

@@ -6,7 +6,7 @@ namespace muster::core::asking {
 
 size_t Responder::Lane::bytes() const {
   const bool awaits_answer = stage == Stage::kReceiving || stage == Stage::kRunning;
-  return kLaneBytes + (awaits_answer ? Parcel::kBytesMax : parcel.bytes());
+  return kLaneBytes + (awaits_answer ? FragmentedPayload::kBytesMax : parcel.bytes());
 }
 
 Responder::Lane* Responder::Find(const HostId& from, const QueryRef& ref) {
@@ -14,7 +14,7 @@ Responder::Lane* Responder::Find(const HostId& from, const QueryRef& ref) {
   return found != lanes_.end() && found->second.number == ref.number ? &found->second : nullptr;
 }
 
-void Responder::Enter(Stage stage, Parcel parcel, Lane* lane) {
+void Responder::Enter(Stage stage, FragmentedPayload parcel, Lane* lane) {
   bytes_ -= lane->bytes();
   lane->stage = stage;
   lane->parcel.Clear();
@@ -26,18 +26,18 @@ void Responder::End(Lane* lane) {
   if (running_.Erase(lane->id)) {
     turn_.out.effects().Report(QueryReport{.kind = QueryReport::Kind::kOver, .id = lane->id});
   }
-  Enter(Stage::kOver, Parcel(), lane);
+  Enter(Stage::kOver, FragmentedPayload(), lane);
 }
 
 Responder::Lane* Responder::Take(const Key& key, const Request& request) {
-  if (bytes_ + kLaneBytes + Parcel::kBytesMax > kAnsweringBytesMax) return nullptr;
+  if (bytes_ + kLaneBytes + FragmentedPayload::kBytesMax > kAnsweringBytesMax) return nullptr;
   const auto [entry, is_new] = lanes_.try_emplace(key);
   Lane& lane = entry->second;
   if (is_new) bytes_ += lane.bytes();
   lane.is_past = false;
   lane.number = request.ref.number;
   lane.id = turn_.next_request++;
-  Enter(Stage::kReceiving, Parcel(request.head), &lane);
+  Enter(Stage::kReceiving, FragmentedPayload(request.head), &lane);
   ends_.Set(key, turn_.now + Duration::Millis(request.left_ms));
   return &lane;
 }
@@ -55,7 +55,7 @@ void Responder::On(const HostId& from, const Request& request) {
   }
   Lane* const lane = Take(key, request);
   if (lane == nullptr) return mailer_.Send(from, Progress{request.ref, Progress::kBusy});
-  ReportIfWhole(key, lane);
+  ReportIfComplete(key, lane);
   // Otherwise the answer is the first response: most come before the request is repeated.
   if (lane->stage == Stage::kReceiving) Respond(from, request.ref, *lane);
 }
@@ -65,7 +65,7 @@ void Responder::On(const HostId& from, const QueryPiece& piece) {
   if (lane == nullptr) return;
   if (lane->stage == Stage::kReceiving) {
     lane->parcel.Add(piece.index, piece.bytes);
-    ReportIfWhole({from, piece.ref.lane}, lane);
+    ReportIfComplete({from, piece.ref.lane}, lane);
   }
   if (piece.ref.stamp != 0) Respond(from, piece.ref, *lane);
 }
@@ -77,7 +77,7 @@ void Responder::On(const HostId& from, const Fetch& fetch) {
   mailer_.SendBatch<AnswerPiece>(from, fetch.ref, lane->parcel, fetch.missing);
 }
 
-void Responder::ReportIfWhole(const Key& key, Lane* lane) {
+void Responder::ReportIfComplete(const Key& key, Lane* lane) {
   if (!lane->parcel.missing().empty()) return;
   running_.Insert(lane->id, key);
   turn_.out.effects().Report(QueryReport{.kind = QueryReport::Kind::kQuery,
@@ -86,7 +86,7 @@ void Responder::ReportIfWhole(const Key& key, Lane* lane) {
                                          .name = lane->parcel.label(),
                                          .payload = lane->parcel.data(),
                                          .until = ends_.at(key)});
-  Enter(Stage::kRunning, Parcel(), lane);
+  Enter(Stage::kRunning, FragmentedPayload(), lane);
 }
 
 void Responder::Respond(const HostId& to, const QueryRef& ref, const Lane& lane) {
@@ -111,7 +111,7 @@ void Responder::Answer(uint64_t id, const QueryResult& result) {
   Lane& lane = lanes_.at(key);
   lane.status = static_cast<uint8_t>(result.status);
   lane.exit_code = result.exit_code;
-  Enter(Stage::kAnswered, Parcel(result.detail, result.data), &lane);
+  Enter(Stage::kAnswered, FragmentedPayload(result.detail, result.data), &lane);
   Respond(key.first, {key.second, lane.number, 0}, lane);
 }
 

@@ -26,7 +26,7 @@ class Responder {
   static constexpr Duration kMemory = Duration::Seconds(120);
   static constexpr size_t kLaneBytes = 320;  // memory per lane, including index entries
 
-  Responder(const GuestTools& tools, QueryMailer* mailer) : turn_(tools.turn), mailer_(*mailer) {}
+  Responder(const GuestTools& tools, QuerySender* mailer) : turn_(tools.turn), mailer_(*mailer) {}
 
   void On(const HostId& from, const Request& request);
   void On(const HostId& from, const QueryPiece& piece);
@@ -47,8 +47,8 @@ class Responder {
     uint8_t status = 0;    // QueryResult::Status of the response
     uint32_t exit_code = 0;
     uint64_t number = 0;
-    uint64_t id = 0;  // QueryReport::id
-    Parcel parcel;    // kReceiving: the query; kAnswered: the answer
+    uint64_t id = 0;           // QueryReport::id
+    FragmentedPayload parcel;  // kReceiving: the query; kAnswered: the answer
 
     size_t bytes() const;
   };
@@ -57,13 +57,13 @@ class Responder {
   Lane* Find(const HostId& from, const QueryRef& ref);
   // Accepts a new query. Returns null if that would exceed the memory limit.
   Lane* Take(const Key& key, const Request& request);
-  void ReportIfWhole(const Key& key, Lane* lane);
+  void ReportIfComplete(const Key& key, Lane* lane);
   void Respond(const HostId& to, const QueryRef& ref, const Lane& lane);
-  void Enter(Stage stage, Parcel parcel, Lane* lane);
+  void Enter(Stage stage, FragmentedPayload parcel, Lane* lane);
   void End(Lane* lane);
 
   Turn& turn_;
-  QueryMailer& mailer_;
+  QuerySender& mailer_;
   std::map<Key, Lane> lanes_;
   LookupMap<uint64_t, Key> running_;  // by id
   DeadlineHeap<Key> ends_;            // when each query expires, and later its lane

@@ -13,7 +13,7 @@ bool CatchUp::is_whole() const {
   return sync_.is_final || (sync_.matched.size() >= needed && UnmatchedSponsor() == nullptr);
 }
 
-void CatchUp::NoticeMeeting() {
+void CatchUp::RestartSyncIfStale() {
   if (is_current()) return;
   sync_ = {.met_at = turn_.proofs.met_at};
   audit_.reset();
@@ -53,18 +53,18 @@ bool CatchUp::IsAlive(const HostId& id) const {
 
 // ---- Evidence ----
 
-bool CatchUp::IsInDebt() const {
+bool CatchUp::HasMissingMarks() const {
   return audit_ && audit_->is_listed && IsAlive(audit_->peer.id) &&
          view_.Find(audit_->peer.id)->attributes().boot == audit_->peer.boot;
 }
 
 void CatchUp::OnMatch(const HostId& peer) {
-  NoticeMeeting();
+  RestartSyncIfStale();
   const MemberView* const member = view_.FindOther(peer);
   if (member == nullptr || (turn_.now < turn_.proofs.counts_from && is_whole())) return;
   const Process process = {peer, member->attributes().boot};
   const bool is_audited = audit_ && audit_->peer == process;
-  if (!is_audited && IsInDebt()) return;  // that peer lacks the same
+  if (!is_audited && HasMissingMarks()) return;  // that peer lacks the same
   const bool is_peer_complete =
       (is_audited && audit_->is_peer_complete) || sync_.met_at == turn_.adopted_at;
   if (is_audited || sync_.is_final) audit_.reset();  // `peer` may have pointed into it
@@ -88,7 +88,7 @@ void CatchUp::OnMatch(const HostId& peer) {
 
 // No new audit replaces one that is stuck. Otherwise other traffic would hide what never arrives.
 void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete) {
-  if (IsInDebt() || !view_.Has(peer)) return;
+  if (HasMissingMarks() || !view_.Has(peer)) return;
   if (NeedsMatch(peer)) unanswered_ = 0;
   if (is_first)
     audit_ = Audit{{peer, view_.Find(peer)->attributes().boot}, is_peer_complete, false, {}};
@@ -110,7 +110,7 @@ void CatchUp::EndList(bool is_last) {
 }
 
 void CatchUp::OnMark(const HostId& subject, const Sequence& latest) {
-  NoticeMeeting();
+  RestartSyncIfStale();
   const auto missing = missing_.find(subject);
   if (missing != missing_.end() && latest >= missing->second.rank) missing_.erase(missing);
   const Sequence* owed = audit_ ? audit_->owed.Find(subject) : nullptr;
@@ -123,7 +123,7 @@ void CatchUp::OnMark(const HostId& subject, const Sequence& latest) {
 // ---- Requests ----
 
 void CatchUp::OnAsk(const HostId& peer) {
-  NoticeMeeting();
+  RestartSyncIfStale();
   sync_.asked = peer;
 }
 
@@ -155,7 +155,7 @@ TimePoint CatchUp::ask_at() const {
 }
 
 const MemberView* CatchUp::TakeAsk() {
-  NoticeMeeting();
+  RestartSyncIfStale();
   asked_at_ = turn_.now;
   sync_.is_next_due = false;
   if (is_whole()) return NextPeer();

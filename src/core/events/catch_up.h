@@ -109,7 +109,7 @@ class CatchUp {
   };
 
   bool is_current() const { return sync_.met_at == turn_.proofs.met_at; }
-  void NoticeMeeting();
+  void RestartSyncIfStale();
   void Finish();
   bool NeedsMatch(const HostId& peer) const;
   // The member that has admitted this one, if it is up and not matched yet.
@@ -118,7 +118,7 @@ class CatchUp {
   // Returns the next live member in round-robin order, or null if there is none.
   const MemberView* NextPeer(bool only_unmatched = false);
   // Whether a live process has listed marks that we have not reached.
-  bool IsInDebt() const;
+  bool HasMissingMarks() const;
   bool IsAlive(const HostId& id) const;
 
   const Turn& turn_;

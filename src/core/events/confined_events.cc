@@ -13,32 +13,32 @@ constexpr Duration kRetryWhileConfined = Duration::Millis(100);
 
 }  // namespace
 
-ConfinedEvents::ConfinedEvents(const GuestTools& tools, const Start& start)
+GatedEvents::GatedEvents(const GuestTools& tools, const Start& start)
     : tools_(tools), events_(std::in_place, tools, start), is_lifted_(!start.is_confined) {
   as_new_.events_max = start.events_max;
   as_new_.bytes_max = start.bytes_max;
   *start.confinement = this;
 }
 
-void ConfinedEvents::Confine() {
+void GatedEvents::Confine() {
   admitted_ = {};
   comparisons_ = {};
   is_lifted_ = false;
   revision_ = 0;
 }
 
-void ConfinedEvents::Admit(const HostId& member) {
+void GatedEvents::Admit(const HostId& member) {
   admitted_.Insert(member);
   revision_ = 0;
 }
 
-void ConfinedEvents::BeginAnew() {
+void GatedEvents::BeginAnew() {
   events_.emplace(tools_, as_new_);
   written_ = Sequence();
   is_lifted_ = true;
 }
 
-std::optional<bool> ConfinedEvents::HasOtherValues(const HostId& member) {
+std::optional<bool> GatedEvents::HasOtherValues(const HostId& member) {
   comparisons_.Insert(member, Comparison());
   const Comparison& comparison = *comparisons_.Find(member);
   const MemberView* const other = tools_.view.FindOther(member);
@@ -50,7 +50,7 @@ std::optional<bool> ConfinedEvents::HasOtherValues(const HostId& member) {
   return comparison.has_other_values;
 }
 
-void ConfinedEvents::Compare(const HostId& member, std::string_view body) {
+void GatedEvents::Compare(const HostId& member, std::string_view body) {
   Comparison* const comparison = comparisons_.Find(member);
   if (comparison == nullptr || comparison->has_other_values) return;
   MarkList list;
@@ -65,7 +65,7 @@ void ConfinedEvents::Compare(const HostId& member, std::string_view body) {
   }
 }
 
-bool ConfinedEvents::IsSilent() const {
+bool GatedEvents::IsSilent() const {
   if (is_lifted_) return false;
   const MemberTable& table = tools_.view.table();
   if (std::exchange(revision_, table.revision()) != table.revision()) {
@@ -77,7 +77,7 @@ bool ConfinedEvents::IsSilent() const {
   return has_stranger_ || (tools_.view.others_up() > 0 && !tools_.turn.proofs.list.is_whole);
 }
 
-SendResult ConfinedEvents::Send(Draft draft) {
+SendResult GatedEvents::Send(Draft draft) {
   if (!IsSilent()) return events_->Send(std::move(draft));
   SendResult result;
   result.retry_after = kRetryWhileConfined;
@@ -86,26 +86,26 @@ SendResult ConfinedEvents::Send(Draft draft) {
   return result;
 }
 
-void ConfinedEvents::Written(const Sequence& last) {
+void GatedEvents::Written(const Sequence& last) {
   if (!IsSilent()) return events_->Written(last);
   written_ = last;
 }
 
-void ConfinedEvents::OnPacket(const Source& source, std::string_view body) {
+void GatedEvents::OnPacket(const Source& source, std::string_view body) {
   if (!IsAdmitted(source.sender)) return Compare(source.sender, body);
   if (!IsSilent()) events_->OnPacket(source, body);
 }
 
-void ConfinedEvents::OnDigest(const Source& source, uint32_t theirs) {
+void GatedEvents::OnDigest(const Source& source, uint32_t theirs) {
   if (IsAdmitted(source.sender) && !IsSilent()) events_->OnDigest(source, theirs);
 }
 
-TimePoint ConfinedEvents::next() const {
+TimePoint GatedEvents::next() const {
   if (IsSilent()) return TimePoint::Never();
   return written_.is_set() ? tools_.turn.now : events_->next();
 }
 
-void ConfinedEvents::Run() {
+void GatedEvents::Run() {
   if (IsSilent()) return;
   if (written_.is_set()) events_->Written(std::exchange(written_, {}));
   events_->Run();

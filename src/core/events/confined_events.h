@@ -16,9 +16,9 @@ namespace muster::core::events {
 // Wraps Events so that stored events do not leak into another cluster. While confined, it suspends
 // all event traffic if a live member has not been admitted, or if the member list is incomplete.
 // Start::confinement must not be null; it receives the interface that controls the gate.
-class ConfinedEvents : public Guest, public Port, public Confinement {
+class GatedEvents : public Guest, public Port, public Confinement {
  public:
-  ConfinedEvents(const GuestTools& tools, const Start& start);
+  GatedEvents(const GuestTools& tools, const Start& start);
 
   // ---- Confinement ----
   void Confine() override;

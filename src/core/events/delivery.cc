@@ -26,7 +26,7 @@ void Branches::MarkBranch(const Mark& branch) {
 bool Branches::TakeBranch(const Fork& fork, const Mark& branch) {
   const Mark* sender = marks_.FindSender(fork.sender_half);
   if (sender == nullptr || sender->latest.epoch < fork.epoch) return false;
-  if (!mark_keeper_.IsBeforeUs(branch.subject, branch.sent_at)) {
+  if (!mark_keeper_.PredatesThisMember(branch.subject, branch.sent_at)) {
     // What we had last: on the branch, or else before the fork.
     Sequence had = marks_.LatestOf(branch.subject);
     const UserEventRef bypass = history_.After(sender->subject, {fork.epoch, 0});
@@ -69,7 +69,7 @@ void Delivery::Take(const UserEventRef& event, const Source& source, bool is_of_
   if (!is_old) parts_.history.Add(event);
   const Sequence latest = LatestOf(sender);
   if (only_values_ || event->sequence <= latest || is_old ||
-      parts_.mark_keeper.IsBeforeUs(sender, event->sent_at)) {
+      parts_.mark_keeper.PredatesThisMember(sender, event->sent_at)) {
     // Only its value counts, if it has one.
     parts_.values.TakeValueAlone(event);
     parts_.values.TakePatches(*event);
@@ -97,7 +97,7 @@ bool Delivery::WantLacking(const Source& source, const std::vector<Mark>& marks)
       continue;
     }
     is_news = true;
-    if (!mark.is_value && parts_.mark_keeper.IsBeforeUs(mark.subject, mark.sent_at)) {
+    if (!mark.is_value && parts_.mark_keeper.PredatesThisMember(mark.subject, mark.sent_at)) {
       PassOver(EventReport::Kind::kBegin, mark.subject, mark.latest, mark.sent_at);
     } else {
       parts_.pulls.Want(mark, source.sender);
@@ -108,7 +108,7 @@ bool Delivery::WantLacking(const Source& source, const std::vector<Mark>& marks)
 
 void Delivery::OnNone(const Source& source, const None& none) {
   const Sequence latest = LatestOf(none.subject);
-  if (none.lost > latest && parts_.mark_keeper.IsBeforeUs(none.subject, none.since)) {
+  if (none.lost > latest && parts_.mark_keeper.PredatesThisMember(none.subject, none.since)) {
     return PassOver(EventReport::Kind::kBegin, none.subject, none.lost, none.since);
   }
   const std::optional<Sequence> lost = parts_.pulls.OnNone(source, none);

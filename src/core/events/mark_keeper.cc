@@ -42,7 +42,7 @@ void MarkKeeper::SetMark(const Mark& mark) {
   checks_.OnNews(mark.subject);
 }
 
-bool MarkKeeper::IsBeforeUs(const HostId& sender, TimePoint sent_at) const {
+bool MarkKeeper::PredatesThisMember(const HostId& sender, TimePoint sent_at) const {
   if (sent_at >= begins_) return false;
   // After the first event that we took, we take all.
   const Mark* mark = marks_.Find(sender);

@@ -39,7 +39,7 @@ class MarkKeeper {
   void EvictRemovals();
   TimePoint begins() const { return begins_; }
   // Returns whether an event is skipped because it was sent before this member first started.
-  bool IsBeforeUs(const HostId& sender, TimePoint sent_at) const;
+  bool PredatesThisMember(const HostId& sender, TimePoint sent_at) const;
 
   TimePoint next() const { return std::min({due_.next(), review_at_, forget_at_}); }
   void Run();

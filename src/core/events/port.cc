@@ -34,7 +34,7 @@ GuestMaker MakeGuest(Start start, Port** port) {
       return guest;
     };
     return start.confinement == nullptr ? offer(std::make_unique<Events>(tools, start))
-                                        : offer(std::make_unique<ConfinedEvents>(tools, start));
+                                        : offer(std::make_unique<GatedEvents>(tools, start));
   };
 }
 

@@ -208,7 +208,7 @@ void Recall::StateReplaced() {
   }
 }
 
-bool Recall::IsSpeaker() const {
+bool Recall::HasLowestId() const {
   return std::ranges::none_of(view_.table().all(), [this](const MemberView& member) {
     return member.is_up() && member.id() < turn_.identity.id;
   });
@@ -221,7 +221,7 @@ void Recall::Run() {
   AskUptime();
   if (earlier_.empty()) StateReplaced();
   const TimePoint end = turn_.started + turn_.options.recall_patience() +
-                        (IsSpeaker() ? Duration() : turn_.options.tolerance);
+                        (HasLowestId() ? Duration() : turn_.options.tolerance);
   if (turn_.now < end) {
     look_at_ = std::min(end, turn_.now + kRecallLookEvery);
     return;

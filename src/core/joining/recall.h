@@ -67,7 +67,7 @@ class Recall : public Part {
   void State(const wire::Update& member, wire::State state, wire::Reason reason);
   void AskUptime();
   void StateReplaced();
-  bool IsSpeaker() const;
+  bool HasLowestId() const;
 
   const View& view_;
   OwnNetwork& network_;

@@ -28,12 +28,12 @@ bool BestLink::IsRelapse(TimePoint began) const {
 }
 
 // A probation needs a proven link. With no member up, no other probe would notice a new outage.
-bool BestLink::IsInDoubt() const {
+bool BestLink::NeedsLinkTest() const {
   return good_since_.is_never() || turn_.now < doubt_until_ ||
          (turn_.mode == Turn::Mode::kOnProbation && view_.others_up() == 0);
 }
 
-void BestLink::BeSure() {
+void BestLink::ResetLossCounts() {
   sure_at_ = turn_.now;
   broken_rows_ = 0;
   broken_peer_ = HostId();
@@ -41,7 +41,7 @@ void BestLink::BeSure() {
 }
 
 void BestLink::Doubt() {
-  if (!IsInDoubt()) BeSure();
+  if (!NeedsLinkTest()) ResetLossCounts();
   doubt_until_ = turn_.now + patience() + period();
 }
 
@@ -50,7 +50,7 @@ void BestLink::OnEcho(const HostId& peer, bool is_over_tcp) {
   have_several_answered_ |= !answerer_.is_zero() && answerer_ != peer;
   answerer_ = peer;
   const bool may_do_better = uses_tcp_ && !is_over_tcp && answers_ >= kGoodAnswers;
-  if (!IsInDoubt() || (is_testing() && !may_do_better)) return;
+  if (!NeedsLinkTest() || (is_testing() && !may_do_better)) return;
   peer_ = peer;
   uses_tcp_ = is_over_tcp;
   answers_ = 0;
@@ -60,15 +60,16 @@ void BestLink::OnEcho(const HostId& peer, bool is_over_tcp) {
 void BestLink::OnResult(const Flight& flight, bool is_answered) {
   if (!is_testing() || flight.target != peer_ || flight.sent < row_began_) return;
   if (!is_answered) {
-    BreakRow();
-    if (broken_rows_ == kBrokenRows && turn_.now - sure_at_ > patience()) BeginSpell(sure_at_);
+    EndPingSeries();
+    if (broken_rows_ == kBrokenRows && turn_.now - sure_at_ > patience())
+      BeginFaultEpisode(sure_at_);
   } else if (++answers_ >= kGoodAnswers) {
-    BeSure();
+    ResetLossCounts();
     good_since_ = std::min(good_since_, row_began_);
   }
 }
 
-void BestLink::BreakRow() {
+void BestLink::EndPingSeries() {
   ping_at_ = TimePoint::Never();
   if (broken_rows_ > 0) {
     const bool is_other = !broken_peer_.is_zero() && broken_peer_ != peer_;
@@ -83,12 +84,12 @@ void BestLink::OnOutage(TimePoint began, bool is_stall) {
   // Its links were good for a moment, or they all lose packets. No other end is to blame for that,
   // or for a stall.
   is_sick_ |= good_since_.is_never() && (is_stall || have_several_answered_);
-  if (!good_since_.is_never() && !IsInDoubt()) BeSure();
-  if (is_testing()) BreakRow();
-  BeginSpell(began);
+  if (!good_since_.is_never() && !NeedsLinkTest()) ResetLossCounts();
+  if (is_testing()) EndPingSeries();
+  BeginFaultEpisode(began);
 }
 
-void BestLink::BeginSpell(TimePoint began) {
+void BestLink::BeginFaultEpisode(TimePoint began) {
   // A single lossy member can answer a row by luck. Then the last spell has not ended.
   if (!good_since_.is_never() && (have_several_answered_ || began - good_since_ >= patience()))
     is_sick_ = IsRelapse(began);
@@ -102,7 +103,7 @@ void BestLink::BeginSpell(TimePoint began) {
 void BestLink::Run() {
   if (next() > turn_.now) return;
   ping_at_ = TimePoint::Never();
-  const MemberView* peer = IsInDoubt() ? view_.FindOther(peer_) : nullptr;
+  const MemberView* peer = NeedsLinkTest() ? view_.FindOther(peer_) : nullptr;
   if (peer == nullptr) return;
   ping_at_ = turn_.now + (answers_ >= kGoodAnswers ? period() : period() / kPingsPerPeriod);
   probes_.Ask(*peer, ProbeKind::kLink, uses_tcp_ ? ProbePaths::kOwnAtOnce : ProbePaths::kDirect);

@@ -59,11 +59,11 @@ class BestLink : public Part {
   static constexpr int kBrokenRows = 3;
 
   bool is_testing() const { return !ping_at_.is_never(); }
-  bool IsInDoubt() const;
+  bool NeedsLinkTest() const;
   Duration period() const;
-  void BeSure();
-  void BreakRow();
-  void BeginSpell(TimePoint began);
+  void ResetLossCounts();
+  void EndPingSeries();
+  void BeginFaultEpisode(TimePoint began);
 
   const View& view_;
   Probes& probes_;

@@ -42,7 +42,7 @@ std::vector<Address> AddressesOf(const core::MemberTable& members, bool have_lef
 
 }  // namespace
 
-absl::StatusOr<Address> AddressKeeper::ChooseFirst(const Address& configured) {
+absl::StatusOr<Address> AddressTracker::ChooseFirst(const Address& configured) {
   if (!rule_) return configured;
   MUSTER_ASSIGN_OR_RETURN(const AddressChoice choice,
                           ChooseAddress(ReadHostFacts(), *rule_, peers_, former_));
@@ -52,11 +52,11 @@ absl::StatusOr<Address> AddressKeeper::ChooseFirst(const Address& configured) {
   return first;
 }
 
-void AddressKeeper::Start(runtime::Driver* driver) {
+void AddressTracker::Start(runtime::Driver* driver) {
   if (driver->node().identity().attributes.address.is_loopback()) return;
   driver_ = driver;
   timer_.emplace(driver->loop());
-  const absl::Status watching = watch_.Start(driver->loop(), [this] { LookSoon(); });
+  const absl::Status watching = watch_.Start(driver->loop(), [this] { ScheduleAddressCheck(); });
   if (!watching.ok()) {
     runtime::LogWarning(
         runtime::DetailLine("address.unwatched",
@@ -80,7 +80,7 @@ void AddressKeeper::Start(runtime::Driver* driver) {
   Look();
 }
 
-void AddressKeeper::OnEvent(const core::Event& event) {
+void AddressTracker::OnEvent(const core::Event& event) {
   if (driver_ == nullptr || home_.is_set()) return;
   if (event.type != core::EventType::kMemberJoined &&
       event.type != core::EventType::kMemberReturned)
@@ -92,22 +92,22 @@ void AddressKeeper::OnEvent(const core::Event& event) {
     std::erase_if(peers_, [this](const Address& peer) { return !driver_->IsSeed(peer); });
     leads_to_peer_ = false;
   }
-  if (!leads_to_peer_ || IsOfOtherVersion()) ChooseAgain();
+  if (!leads_to_peer_ || PeersUseOtherIpVersion()) ChooseAgain();
   home_ = advertised();
   Look();
 }
 
-void AddressKeeper::LookSoon() {
+void AddressTracker::ScheduleAddressCheck() {
   if (timer_->is_active()) return;
   const Duration wait = std::min(kAddressSettles, driver_->node().options().tolerance / 4);
   timer_->Start(static_cast<uint64_t>(wait.millis()), [this] { Look(); });
 }
 
-void AddressKeeper::Look() {
+void AddressTracker::Look() {
   const bool may_improve = !home_.is_set() || (home_ != advertised() && runtime::HostHas(home_));
   if (may_improve || !runtime::HostHas(advertised())) {
     ChooseAgain();
-  } else if (!advertised().is_v4() && IsMakeshift(ReadHostFacts())) {
+  } else if (!advertised().is_v4() && IsFallbackAddress(ReadHostFacts())) {
     ChooseAgain();
     home_ = advertised();
   }
@@ -116,33 +116,33 @@ void AddressKeeper::Look() {
   // The first member may come from a network that cannot answer the address chosen so far.
   const bool is_final = home_.is_set() || !rule_ || !rule_->interface.empty();
   driver_->SetSource(has_address && is_final ? advertised() : Address());
-  NoteWhetherGone(has_had_address_ && !has_address);
+  UpdateAddressFault(has_had_address_ && !has_address);
 }
 
-std::vector<Address> AddressKeeper::MemberAddresses() const {
+std::vector<Address> AddressTracker::MemberAddresses() const {
   std::vector<Address> addresses = AddressesOf(driver_->node().members(), /*have_left=*/false);
   return addresses.empty() ? former_ : addresses;
 }
 
 // Whether all members have addresses of the other IP version.
-bool AddressKeeper::IsOfOtherVersion() const {
+bool AddressTracker::PeersUseOtherIpVersion() const {
   const std::vector<Address> members = MemberAddresses();
   return rule_ && rule_->versions == AddressRule::Versions::kByPeers && !members.empty() &&
          std::ranges::count(members, advertised().is_v4(), &Address::is_v4) == 0;
 }
 
 // Whether the advertised IPv6 address only stands in for a better one.
-bool AddressKeeper::IsMakeshift(const HostFacts& host) const {
+bool AddressTracker::IsFallbackAddress(const HostFacts& host) const {
   const InterfaceAddress* const own = FindOwn(host, advertised());
-  return (own != nullptr && own->is_passing()) || IsOfOtherVersion();
+  return (own != nullptr && own->is_passing()) || PeersUseOtherIpVersion();
 }
 
 // A host leaves IPv4 only for an IPv6 peer, and only until it has met a member.
-AddressRule AddressKeeper::RuleNow(const std::vector<Address>& members) const {
+AddressRule AddressTracker::RuleNow(const std::vector<Address>& members) const {
   using enum AddressRule::Versions;
   if (rule_->versions != kByPeers) return *rule_;
   if (!advertised().is_v4()) {
-    const bool stays = home_.is_set() && !IsOfOtherVersion();
+    const bool stays = home_.is_set() && !PeersUseOtherIpVersion();
     return {stays ? kIpv6 : kByPeers, rule_->interface};
   }
   const bool stays = home_.is_set() || (std::ranges::all_of(peers_, &Address::is_v4) &&
@@ -150,7 +150,7 @@ AddressRule AddressKeeper::RuleNow(const std::vector<Address>& members) const {
   return {stays ? kIpv4 : kByPeers, rule_->interface};
 }
 
-void AddressKeeper::ChooseAgain() {
+void AddressTracker::ChooseAgain() {
   if (!rule_) return;
   const HostFacts host = ReadHostFacts();
   const std::vector<Address> members = MemberAddresses();
@@ -174,7 +174,7 @@ void AddressKeeper::ChooseAgain() {
   if (driver_->SetAddress(address).ok()) LogChoice(address, *choice);
 }
 
-void AddressKeeper::NoteWhetherGone(bool is_gone) {
+void AddressTracker::UpdateAddressFault(bool is_gone) {
   if (is_gone != fault_.finding.empty()) return;
   fault_ = {};
   if (!is_gone) {
@@ -192,7 +192,7 @@ void AddressKeeper::NoteWhetherGone(bool is_gone) {
   runtime::LogWarning(runtime::DetailLine("address.gone", fault_.ToText()));
 }
 
-void AddressKeeper::Close() {
+void AddressTracker::Close() {
   if (std::exchange(driver_, nullptr) == nullptr) return;
   watch_.Close();
   timer_->Close();

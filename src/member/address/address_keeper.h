@@ -18,12 +18,12 @@ namespace muster::member {
 // Keeps the advertised address valid when the host's addresses change. It switches to a new address
 // if it can, and otherwise reports a fault (see README.md). The owner must call ChooseFirst() and
 // Start(), pass every node event to OnEvent(), and finally call Close().
-class AddressKeeper {
+class AddressTracker {
  public:
   // `rule` is unset if the user has configured a fixed address. `former` has the addresses of the
   // peers that were known before the restart.
-  AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> seeds,
-                std::vector<Address> former)
+  AddressTracker(std::optional<AddressRule> rule, std::vector<Address> seeds,
+                 std::vector<Address> former)
       : rule_(std::move(rule)), peers_(std::move(seeds)), former_(std::move(former)) {}
 
   // Returns the address to advertise at startup. It can differ from `configured`, which was chosen
@@ -40,14 +40,14 @@ class AddressKeeper {
 
  private:
   const Address& advertised() const { return driver_->node().identity().attributes.address; }
-  void LookSoon();
+  void ScheduleAddressCheck();
   void Look();
   std::vector<Address> MemberAddresses() const;
-  bool IsOfOtherVersion() const;
-  bool IsMakeshift(const HostFacts& host) const;
+  bool PeersUseOtherIpVersion() const;
+  bool IsFallbackAddress(const HostFacts& host) const;
   AddressRule RuleNow(const std::vector<Address>& members) const;
   void ChooseAgain();
-  void NoteWhetherGone(bool is_gone);
+  void UpdateAddressFault(bool is_gone);
 
   const std::optional<AddressRule> rule_;
   std::vector<Address> peers_;  // seeds and other join targets, the latest first

@@ -106,17 +106,17 @@ HostLines::HostLines(std::string path, Source source)
 void HostLines::NoteChange(const HostId& host) {
   if (listed_ == 0) return;
   changed_.insert(host);
-  if (changed_.size() > listed_ / 2) WantWhole();
+  if (changed_.size() > listed_ / 2) RequestFullRewrite();
 }
 
-void HostLines::WantWhole() {
+void HostLines::RequestFullRewrite() {
   listed_ = 0;
   changed_.clear();
 }
 
 FolderWriter::Job HostLines::NextJob() {
   if (disk_->TakeFailure()) {
-    WantWhole();
+    RequestFullRewrite();
     // This version ends with the error. If the next one began here, a caller that takes all jobs
     // at once would never finish on a disk that keeps failing.
     if (has_more()) {
@@ -183,7 +183,7 @@ FolderWriter::Job KeptLists::NextJob() {
 
 void KeptLists::WriteWhole() {
   while (has_more()) file_.Write();
-  for (HostLines& list : lists_) list.WantWhole();
+  for (HostLines& list : lists_) list.RequestFullRewrite();
   file_.Write();
   while (has_more()) file_.Write();
 }

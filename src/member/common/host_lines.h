@@ -41,7 +41,7 @@ class HostLines {
 
   void NoteChange(const HostId& host);
   // Makes the next save rewrite the entire file, because older releases do not read the log.
-  void WantWhole();
+  void RequestFullRewrite();
   // Returns the next write job. The caller must run the jobs in the order of their creation.
   FolderWriter::Job NextJob();
   // Whether the save in progress needs another job.

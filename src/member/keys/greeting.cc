@@ -19,9 +19,9 @@ namespace muster::member {
 namespace {
 
 // One stream. What it sends is small enough for the buffer of a new socket.
-class Greeting {
+class KeyHandshake {
  public:
-  Greeting(const seal::Credentials& credentials, const Address& bind, const Address& peer)
+  KeyHandshake(const seal::Credentials& credentials, const Address& bind, const Address& peer)
       : socket_(runtime::OpenClientSocket(bind, !peer.is_v4())),
         sealer_(seal::StreamSealer::Side::kOpener, credentials) {
     const sockaddr_storage to = runtime::ToSockaddr(peer, !peer.is_v4());
@@ -67,13 +67,13 @@ class Greeting {
 
 void GreetPeers(const seal::Credentials& credentials, const Address& bind,
                 const std::vector<Address>& peers, seal::KeyId awaited) {
-  std::deque<Greeting> greetings;
+  std::deque<KeyHandshake> greetings;
   for (const Address& peer : peers) greetings.emplace_back(credentials, bind, peer);
   const TimePoint end = runtime::MonotonicNow() + kGreetFor;
   while (credentials.keys->first().id() != awaited) {
     std::vector<pollfd> sockets;
     bool is_any_open = false;
-    for (const Greeting& greeting : greetings) {
+    for (const KeyHandshake& greeting : greetings) {
       sockets.push_back(greeting.wanted());
       is_any_open = is_any_open || !greeting.is_over();
     }

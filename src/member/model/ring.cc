@@ -17,12 +17,13 @@ uint64_t RingHash(std::string_view text) {
 
 }  // namespace
 
-RingPlace RingPlace::Of(std::string_view name, std::string_view zone, const Address& address) {
+OwnerCandidate OwnerCandidate::Of(std::string_view name, std::string_view zone,
+                                  const Address& address) {
   return {RingHash(name.substr(0, name.find('~'))), RingHash(zone),
           RingHash(std::to_string(address.port())), RingHash(address.ToString())};
 }
 
-std::vector<size_t> FindOwners(std::string_view key, absl::Span<const RingPlace> places,
+std::vector<size_t> FindOwners(std::string_view key, absl::Span<const OwnerCandidate> places,
                                size_t count) {
   constexpr size_t kTaken = SIZE_MAX;
   const auto draw = [of_key = RingHash(key)](uint64_t hash) { return Mix64(of_key + hash); };

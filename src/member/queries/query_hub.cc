@@ -210,7 +210,7 @@ void QueryHub::Finish(uint64_t id, core::QueryResult result) {
     result = FailedWith(absl::StrCat("its response has ", result.data.size(),
                                      " bytes; the limit is ", core::asking::kQueryBytesMax));
   }
-  result.detail = CutToLabel(result.detail);
+  result.detail = TruncateLabel(result.detail);
   if (result.status == QueryStatus::kAnswered) ++stats_.answered;
   if (result.status == QueryStatus::kFailed) ++stats_.failed;
   if (result.status == QueryStatus::kNoHandler) ++stats_.no_handler;

@@ -37,7 +37,7 @@ struct SummaryMessage {
 std::string EncodeSummary(const model::MemberSummary& summary) {
   SummaryMessage message{static_cast<uint64_t>(std::max<int64_t>(summary.uptime.millis(), 0)),
                          summary};
-  message.summary.not_ready = CutToLabel(summary.not_ready);
+  message.summary.not_ready = TruncateLabel(summary.not_ready);
   std::string data;
   core::Encode(TimePoint(), message, &data);
   return data;
@@ -50,7 +50,7 @@ std::optional<model::MemberSummary> DecodeSummary(std::string_view data) {
   return message.summary;
 }
 
-std::string CutToLabel(std::string_view text) {
+std::string TruncateLabel(std::string_view text) {
   size_t size = 0;
   while (size < text.size()) {
     const size_t next = size + std::max<size_t>(DecodeUtf8(text.substr(size)).length, 1);

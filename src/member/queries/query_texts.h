@@ -14,6 +14,6 @@ std::string EncodeSummary(const model::MemberSummary& summary);
 std::optional<model::MemberSummary> DecodeSummary(std::string_view data);
 
 // Truncates `text` to at most kQueryLabelBytesMax bytes, without splitting a UTF-8 character.
-std::string CutToLabel(std::string_view text);
+std::string TruncateLabel(std::string_view text);
 
 }  // namespace muster::member

@@ -40,7 +40,7 @@ core::Doubt UnreachableRecords(const Facts& facts) {
   const Error& error = facts.join_error;
   return {absl::StrCat(RecordsOf(facts.rows.readable), " that ", facts.self, " cannot join",
                        error.ok() ? "" : ": ", error.Summary()),
-          IsAboutKey(error) || !error.setting.empty()
+          IsKeyMismatch(error) || !error.setting.empty()
               ? error.remedy
               : "check that the agents on those hosts are running, and allow UDP and TCP traffic "
                 "to and from the addresses that 'muster presence list' shows; if an address is "

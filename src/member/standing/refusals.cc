@@ -40,7 +40,7 @@ Error RefusalOfAwaitedPeer(const std::map<Address, Error>& failures, const core:
   if (failures.empty()) return {};
   for (const wire::Update* member : node.awaited().members) {
     const auto found = failures.find(member->attributes->address);
-    if (found != failures.end() && IsAboutKey(found->second)) return found->second;
+    if (found != failures.end() && IsKeyMismatch(found->second)) return found->second;
   }
   return {};
 }
@@ -54,18 +54,18 @@ bool IsAnswer(const Error& error) {
 
 }  // namespace
 
-bool IsAboutKey(const Error& error) {
+bool IsKeyMismatch(const Error& error) {
   return error.Is(errors::kKeyDiffers) || error.Is(errors::kKeyMissing) ||
          error.Is(errors::kPeerNotSealed) || error.Is(errors::kEncryptionOff);
 }
 
-void Refusals::OnEvent(const core::Event& event, const HostId& self) {
+void JoinFailures::OnEvent(const core::Event& event, const HostId& self) {
   if (event.type != core::EventType::kJoinTried) {
     if (event.batch != 0 && event.member != self) of_command_ = {};
   } else if (event.error == nullptr) {
     of_command_ = {};
     failures_.erase(event.address);
-    std::erase_if(failures_, [](const auto& failure) { return !IsAboutKey(failure.second); });
+    std::erase_if(failures_, [](const auto& failure) { return !IsKeyMismatch(failure.second); });
   } else if (event.request == 0) {
     if (failures_.size() == kFailuresMax) failures_.erase(failures_.begin());
     failures_[event.address] = *event.error;
@@ -74,8 +74,8 @@ void Refusals::OnEvent(const core::Event& event, const HostId& self) {
   }
 }
 
-void Refusals::AddTo(Facts* facts, const core::Node& node,
-                     const std::function<bool(const Address&)>& is_seed) const {
+void JoinFailures::AddTo(Facts* facts, const core::Node& node,
+                         const std::function<bool(const Address&)>& is_seed) const {
   facts->command_refusal = of_command_;
   Sightings& rows = facts->rows;
   for (const Address& address : rows.addresses) {
@@ -88,7 +88,7 @@ void Refusals::AddTo(Facts* facts, const core::Node& node,
     return;
   }
   for (const auto& [address, error] : failures_) {
-    if (!IsAboutKey(error) || !IsExpected(address, is_seed(address), *facts, node)) continue;
+    if (!IsKeyMismatch(error) || !IsExpected(address, is_seed(address), *facts, node)) continue;
     facts->key_refusal = error;
     // A host that has a key is the stronger evidence.
     if (!error.Is(errors::kPeerNotSealed)) return;

@@ -12,11 +12,11 @@
 namespace muster::standing {
 
 // Whether `error` means that two members have different encryption keys, or only one uses a key.
-bool IsAboutKey(const Error& error);
+bool IsKeyMismatch(const Error& error);
 
 // Remembers the latest failed join attempt for each address, so that the self-checks can explain
 // why a member has no peers. The owner must pass every node event to OnEvent().
-class Refusals {
+class JoinFailures {
  public:
   void OnEvent(const core::Event& event, const HostId& self);
   // Sets `key_refusal`, `command_refusal` and the failure counts of `rows` in `facts`, whose other

@@ -84,7 +84,7 @@ Finding FirstJoin(const Facts& facts) {
     return {Rank::kNotJoined, kJoinedClaim, "joining", text,
             "wait a few seconds: its first attempt has not finished"};
   }
-  return {IsAboutKey(error) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "joining",
+  return {IsKeyMismatch(error) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "joining",
           text + ": " + error.Summary(), error.remedy};
 }
 
@@ -117,7 +117,7 @@ std::optional<Finding> FindSeparation(const Facts& facts, State state) {
   const Error& refusal = facts.command_refusal;
   if (facts.has_company || refusal.ok()) return std::nullopt;
   Finding finding{
-      IsAboutKey(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
+      IsKeyMismatch(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
       absl::StrCat(facts.self,
                    " has no peers, and its last join was rejected: ", refusal.Summary()),
       absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
@@ -224,7 +224,7 @@ std::string RemarkOnOthers(const Facts& facts, const Details& details) {
   }
   std::string remark = absl::StrCat(facts.self, " is the only live member");
   // A host with another key is not expected here, and has a note of its own.
-  const std::string error = IsAboutKey(facts.join_error) ? "" : facts.join_error.Line();
+  const std::string error = IsKeyMismatch(facts.join_error) ? "" : facts.join_error.Line();
   for (const std::string& more : {details.failure, error}) {
     if (!more.empty()) absl::StrAppend(&remark, "; ", more);
   }
@@ -267,13 +267,13 @@ std::vector<bool> FindSymptoms(const std::vector<Rank>& problems) {
   return symptoms;
 }
 
-Consensus Standing::ConsensusWith(const core::Agreement& peers) const {
+PeerAgreement Standing::ConsensusWith(const core::Agreement& peers) const {
   const auto is_list_fault = [](const Finding& f) { return f.is_fault && f.concerns_lists; };
   if (state <= State::kDegraded || std::ranges::any_of(findings, is_list_fault) ||
       peers.hears_nobody || std::ranges::any_of(peers.differing, &core::Differing::is_lasting)) {
-    return Consensus::kNone;
+    return PeerAgreement::kNone;
   }
-  return peers.differing.empty() ? Consensus::kFull : Consensus::kConverging;
+  return peers.differing.empty() ? PeerAgreement::kFull : PeerAgreement::kConverging;
 }
 
 Standing Judge(const Facts& facts, const Details& details) {

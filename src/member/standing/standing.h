@@ -55,7 +55,7 @@ struct Finding {
 };
 
 // Whether the peers have the same member list as this member.
-enum class Consensus : uint8_t {
+enum class PeerAgreement : uint8_t {
   kNone,        // its lists are incomplete or have a fault, or a peer has differed for long
   kConverging,  // a peer differs at this moment, which is normal just after a change
   kFull,
@@ -72,7 +72,7 @@ struct Standing {
 
   bool is_ready() const { return not_ready.empty(); }
   bool is_ok() const { return is_ready() && findings.empty(); }
-  Consensus ConsensusWith(const core::Agreement& peers) const;
+  PeerAgreement ConsensusWith(const core::Agreement& peers) const;
 };
 
 Standing Judge(const Facts& facts, const Details& details);

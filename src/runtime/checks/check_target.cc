@@ -176,7 +176,7 @@ absl::Status ReadCheckList(std::string_view text, CheckTarget* target) {
   return absl::OkStatus();
 }
 
-absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& target) {
+absl::Status RejectIneffectiveOptions(const CheckOptions& options, const CheckTarget& target) {
   const auto idle = [&](std::string_view name, const char* missing, const char* example) {
     return Error(errors::kBadCheck,
                  absl::StrCat(target.Option(name), " has no effect without ", missing),
@@ -313,7 +313,7 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions
   CheckTarget target;
   target.source = source;
   MUSTER_RETURN_IF_ERROR(ReadCheckList(text, &target));
-  MUSTER_RETURN_IF_ERROR(RefuseIdleOptions(options, target));
+  MUSTER_RETURN_IF_ERROR(RejectIneffectiveOptions(options, target));
   MUSTER_RETURN_IF_ERROR(ReadCheckOptions(options, &target));
   MUSTER_RETURN_IF_ERROR(CheckCaOption(target));
   return target;

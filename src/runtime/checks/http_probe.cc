@@ -19,7 +19,7 @@ std::vector<Address> LoopbackAddresses(uint16_t port) {
   return {Address::V4(0x7f000001, port), *Address::Parse("::1", port)};
 }
 
-CheckResult Judged(CheckResult result, const std::vector<int>& statuses) {
+CheckResult ApplyExpectedStatuses(CheckResult result, const std::vector<int>& statuses) {
   if (result.kind != CheckResult::Kind::kHttpStatus) return result;
   if (statuses.empty()) return result.number >= 200 && result.number < 400 ? CheckResult() : result;
   if (std::ranges::count(statuses, result.number) > 0) return {};
@@ -151,7 +151,7 @@ void HttpProbe::Finish(CheckResult result) {
   if (aborted_) result = *std::exchange(aborted_, std::nullopt);
   step_ = Step::kIdle;
   limit_.Stop();
-  std::exchange(done_, nullptr)(Judged(std::move(result), target_.statuses));
+  std::exchange(done_, nullptr)(ApplyExpectedStatuses(std::move(result), target_.statuses));
 }
 
 }  // namespace muster::runtime

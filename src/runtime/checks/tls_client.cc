@@ -221,11 +221,11 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
                       "install the package libgnutls30; then restart the agent, or 'muster run'");
   }
   // The certificates of a system take megabytes, and a twentieth of a second to parse.
-  struct Shelf {
+  struct CaCache {
     std::mutex lock;
     std::map<std::string, std::weak_ptr<const Trust>> by_version;
   };
-  static auto* const shelf = new Shelf;
+  static auto* const shelf = new CaCache;
   trust->reset();
   const std::lock_guard held(shelf->lock);
   std::erase_if(shelf->by_version, [](const auto& each) { return each.second.expired(); });
@@ -238,9 +238,9 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
   return result;
 }
 
-CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& host,
-                       const Trust& trust, const std::string& request,
-                       const std::function<void()>& established, std::string* close_notify) {
+CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost& host,
+                           const Trust& trust, const std::string& request,
+                           const std::function<void()>& established, std::string* close_notify) {
   std::string name = host.name;
   if (name.ends_with('.')) name.pop_back();
   std::array<gnutls_typed_vdata_st, 2> wanted = {

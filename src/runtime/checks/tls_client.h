@@ -31,8 +31,8 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
 // Does the handshake with `host`, calls `established`, sends the request, and gives the result of
 // HttpAnswer. Only a shutdown() of the socket ends its waiting. `close_notify` gets the TLS
 // record that ends the session, which the caller sends after the rest of the response.
-CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& host,
-                       const Trust& trust, const std::string& request,
-                       const std::function<void()>& established, std::string* close_notify);
+CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost& host,
+                           const Trust& trust, const std::string& request,
+                           const std::function<void()>& established, std::string* close_notify);
 
 }  // namespace muster::runtime

@@ -88,7 +88,7 @@ struct TlsExchange::Job {
     if (loaded.is_well()) loaded = LoadTrust(target, source, &trust);
     if (!loaded.is_well()) return loaded;
     Begin(Step::kHandshake);
-    return AskOverTls(
+    return RequestOverTls(
         socket, target, host, *trust, request, [this] { Begin(Step::kRequest); }, &close_notify);
   }
 

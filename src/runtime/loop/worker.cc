@@ -25,8 +25,9 @@ Worker::~Worker() {
 void Worker::Push(std::function<void()> work, std::function<void()> done, Rank rank) {
   std::unique_lock held(mutex_);
   if (open_jobs_++ == 0) {
-    has_ended_.Open(this, uv_async_init, loop_,
-                    [](uv_async_t* async) { static_cast<Worker*>(async->data)->TellEnded(); });
+    has_ended_.Open(this, uv_async_init, loop_, [](uv_async_t* async) {
+      static_cast<Worker*>(async->data)->RunDoneCallbacks();
+    });
   }
   waiting_[rank].push_back({std::move(work), std::move(done)});
   held.unlock();
@@ -70,7 +71,7 @@ void Worker::GiveWay() {
   while (interruptible != nullptr && interruptible->RunNext(kUrgent)) continue;
 }
 
-void Worker::TellEnded() {
+void Worker::RunDoneCallbacks() {
   std::unique_lock held(mutex_);
   const std::vector<Job> ended = std::exchange(ended_, {});
   held.unlock();

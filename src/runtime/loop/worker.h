@@ -45,7 +45,7 @@ class Worker {
   void Serve();
   // Runs the next job of this priority. Returns false if there is none.
   bool RunNext(Rank rank);
-  void TellEnded();
+  void RunDoneCallbacks();
 
   uv_loop_t* const loop_;
   void* const owner_ = thread_owner;

@@ -70,7 +70,7 @@ struct Child::Life {
   Order order;
   End end;
   bool is_undumpable = false;  // and root therefore owns our files in /proc
-  Lifeline lifeline;
+  ParentDeathSignal lifeline;
   std::mutex reaping;  // so no signal goes to a later process with the same id
   std::atomic<pid_t> group = 0;
   std::atomic<bool> is_killed = false;

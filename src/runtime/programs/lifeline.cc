@@ -8,7 +8,7 @@
 
 namespace muster::runtime {
 
-int Lifeline::Open(int signal) {
+int ParentDeathSignal::Open(int signal) {
   Release();
   if (pipe2(ends_, O_CLOEXEC) != 0) return errno;
   for (const int end : ends_) {
@@ -18,11 +18,11 @@ int Lifeline::Open(int signal) {
   return 0;
 }
 
-void Lifeline::Tie(pid_t target) const {
+void ParentDeathSignal::Tie(pid_t target) const {
   for (const int end : ends_) fcntl(end, F_SETOWN, target);
 }
 
-void Lifeline::Release() {
+void ParentDeathSignal::Release() {
   if (ends_[0] < 0) return;
   Tie(0);
   for (int& end : ends_) close(std::exchange(end, -1));

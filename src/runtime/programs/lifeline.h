@@ -9,12 +9,12 @@ namespace muster::runtime {
 //
 // It is a pipe with O_ASYNC, of which only this process has the ends. When the first end closes,
 // the kernel signals the owner of the other one (fcntl(2), F_SETOWN and F_SETSIG).
-class Lifeline {
+class ParentDeathSignal {
  public:
-  Lifeline() = default;
-  ~Lifeline() { Release(); }
-  Lifeline(const Lifeline&) = delete;
-  Lifeline& operator=(const Lifeline&) = delete;
+  ParentDeathSignal() = default;
+  ~ParentDeathSignal() { Release(); }
+  ParentDeathSignal(const ParentDeathSignal&) = delete;
+  ParentDeathSignal& operator=(const ParentDeathSignal&) = delete;
 
   // Creates the pipe; call it before forking. Returns 0 or an errno.
   int Open(int signal);

@@ -41,7 +41,7 @@ void GoodLinks::NoteNetwork(TimePoint now, const Action& action) {
   }
 }
 
-void GoodLinks::BeginSpell(TimePoint now, Member* member) {
+void GoodLinks::BeginFaultEpisode(TimePoint now, Member* member) {
   if (member->troubled_at == now && member->spells > 0) return;
   if (now - member->troubled_at > kRelapse) member->spells = 0;
   ++member->spells;
@@ -56,7 +56,7 @@ void GoodLinks::Set(TimePoint now, int index, Fault fault, bool is_on) {
   if (!is_on) {
     member.good_since = member.troubled_at = now;
   } else if (fault != Fault::kStopped) {
-    BeginSpell(now, &member);
+    BeginFaultEpisode(now, &member);
     if (fault >= Fault::kShortOfCpu) member.spells = std::max(member.spells, 2);
   }
 }
@@ -78,7 +78,7 @@ void GoodLinks::Cut(TimePoint now, const std::vector<int>& from, const std::vect
   for (const int member : from) cut.from[static_cast<size_t>(member)] = true;
   for (const int member : to) cut.to[static_cast<size_t>(member)] = true;
   for (size_t i = 0; i < members_.size(); ++i) {
-    if (cut.Hits(i)) BeginSpell(now, &members_[i]);
+    if (cut.Hits(i)) BeginFaultEpisode(now, &members_[i]);
   }
 }
 

@@ -42,7 +42,7 @@ class GoodLinks {
       return (hits_from && from[member]) || (hits_to && to[member]);
     }
   };
-  static void BeginSpell(TimePoint now, Member* member);
+  static void BeginFaultEpisode(TimePoint now, Member* member);
   void Set(TimePoint now, int index, Fault fault, bool is_on);
   void Start(TimePoint now, int member);
   void Cut(TimePoint now, const std::vector<int>& from, const std::vector<int>& to);

@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kTextBytesMax = 200;
 
-struct Meaning {
+struct RedisErrorRule {
   std::string_view sign;
   ErrorCode cause;
   const char* remedy = "";
@@ -39,7 +39,7 @@ constexpr char kSlotMigrates[] =
     "--cluster fix HOST:PORT";
 
 // Errors that are known by their first word.
-constexpr Meaning kWords[] = {
+constexpr RedisErrorRule kWords[] = {
     {"NOAUTH", errors::kDatastoreLogin, kAddLogin},
     {"WRONGPASS", errors::kDatastoreLogin, "correct the user and the password in the URL"},
     {"NOPERM", errors::kDatastoreForbidden},
@@ -65,7 +65,7 @@ constexpr Meaning kWords[] = {
 };
 
 // Errors that begin with ERR, and are known by a part of their text.
-constexpr Meaning kTexts[] = {
+constexpr RedisErrorRule kTexts[] = {
     {"invalid password", errors::kDatastoreLogin, "correct the password in the URL"},
     {"operation not permitted", errors::kDatastoreLogin, kAddLogin},
     {"ACL failure in script", errors::kDatastoreForbidden},
@@ -85,16 +85,16 @@ constexpr Meaning kTexts[] = {
 };
 
 // Null if the error is not known.
-const Meaning* MeaningOf(std::string_view reply) {
+const RedisErrorRule* FindRedisErrorRule(std::string_view reply) {
   const std::string_view first = reply.substr(0, reply.find(' '));
-  for (const Meaning& word : kWords) {
+  for (const RedisErrorRule& word : kWords) {
     if (first == word.sign) return &word;
   }
-  for (const Meaning& text : kTexts) {
+  for (const RedisErrorRule& text : kTexts) {
     if (reply.find(text.sign) != std::string_view::npos) return &text;
   }
   // Redis 6 quotes an error within a script: "ERR Error running script (...): -OOM ...".
-  for (const Meaning& word : kWords) {
+  for (const RedisErrorRule& word : kWords) {
     if (reply.find(absl::StrCat("-", ToAbsl(word.sign), " ")) != std::string_view::npos) {
       return &word;
     }
@@ -126,7 +126,7 @@ std::string RightsRemedy(std::string_view reply, std::string_view user) {
             "+del +zadd +zrem +zremrangebyscore +zrevrangebyscore +zcount +zscore +asking");
 }
 
-Error ErrorOfMeaning(const Meaning& meaning, const std::string& fact) {
+Error ErrorFromRule(const RedisErrorRule& meaning, const std::string& fact) {
   if (meaning.cause.name == errors::kRedisProtectedMode.name) {
     // The server's own text is long, and first advises to turn the protection off.
     return {meaning.cause,
@@ -155,17 +155,17 @@ const char* LoginRemedy(absl::string_view reply) {
 }  // namespace
 
 Error RedisError(std::string_view reply, std::string_view secret, std::string_view user) {
-  const Meaning* const meaning = MeaningOf(reply);
+  const RedisErrorRule* const meaning = FindRedisErrorRule(reply);
   const std::string fact = "the server responded: " + Printable(reply, secret);
   if (meaning == nullptr) return {errors::kDatastoreError, fact};
-  const Error error = ErrorOfMeaning(*meaning, fact);
+  const Error error = ErrorFromRule(*meaning, fact);
   return error.Is(errors::kDatastoreForbidden) ? error.WithRemedy(RightsRemedy(reply, user))
                                                : error;
 }
 
 Error RedisAuthError(std::string_view reply) {
-  if (const Meaning* const meaning = MeaningOf(reply)) {
-    const Error error = ErrorOfMeaning(
+  if (const RedisErrorRule* const meaning = FindRedisErrorRule(reply)) {
+    const Error error = ErrorFromRule(
         *meaning, absl::StrCat("the server does not accept logins now: ", ToAbsl(meaning->sign)));
     // Loading, too many clients or protected mode. The user and the password may be right.
     if (error.kind == absl::StatusCode::kUnavailable ||
@@ -177,7 +177,7 @@ Error RedisAuthError(std::string_view reply) {
 }
 
 bool IsRedisMigrationError(std::string_view reply) {
-  const Meaning* const meaning = MeaningOf(reply);
+  const RedisErrorRule* const meaning = FindRedisErrorRule(reply);
   return meaning != nullptr && std::string_view(meaning->remedy) == kSlotMigrates;
 }
 

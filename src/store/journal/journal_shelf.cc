@@ -43,7 +43,7 @@ absl::StatusOr<std::string> JournalShelf::MakeRoom(const std::string& cluster) c
   return earlier;
 }
 
-absl::StatusOr<std::string> JournalShelf::Shelve(const std::string& cluster) const {
+absl::StatusOr<std::string> JournalShelf::ArchiveCurrent(const std::string& cluster) const {
   const std::string in_use = folder_ + "/events.db";
   if (!IsThere(in_use)) return PathOf(cluster);
   MUSTER_ASSIGN_OR_RETURN(std::string earlier, MakeRoom(cluster));
@@ -52,7 +52,7 @@ absl::StatusOr<std::string> JournalShelf::Shelve(const std::string& cluster) con
 }
 
 absl::Status JournalShelf::Exchange(const std::string& cluster, const std::string& wanted) const {
-  MUSTER_ASSIGN_OR_RETURN(const std::string earlier, Shelve(cluster));
+  MUSTER_ASSIGN_OR_RETURN(const std::string earlier, ArchiveCurrent(cluster));
   return MoveDatabase(wanted == cluster ? earlier : PathOf(wanted), folder_ + "/events.db");
 }
 

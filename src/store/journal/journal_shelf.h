@@ -18,7 +18,9 @@ class JournalShelf {
   std::string PathOf(const std::string& cluster) const;
   bool Has(const std::string& cluster) const;
   // Archives events.db as the journal of `cluster`. An existing archive gets a numeric suffix.
-  absl::Status SetAside(const std::string& cluster) const { return Shelve(cluster).status(); }
+  absl::Status SetAside(const std::string& cluster) const {
+    return ArchiveCurrent(cluster).status();
+  }
   // Archives events.db like SetAside(), and then restores the archive of `wanted`, which must
   // exist.
   absl::Status Exchange(const std::string& cluster, const std::string& wanted) const;
@@ -27,7 +29,7 @@ class JournalShelf {
 
  private:
   // Implements SetAside(), and returns the new path of the cluster's previous archive.
-  absl::StatusOr<std::string> Shelve(const std::string& cluster) const;
+  absl::StatusOr<std::string> ArchiveCurrent(const std::string& cluster) const;
 
   std::string folder_;
 };

@@ -400,8 +400,8 @@ void AddFourth(Messages& messages) {
 void AddQueries(Messages& messages) {
   namespace asking = core::asking;
   const asking::QueryRef ref{5, 6, 7};
-  const asking::Parcel::Pieces missing{{8, 9}};
-  const std::string piece(asking::Parcel::kPieceBytes, 'x');
+  const asking::FragmentedPayload::Pieces missing{{8, 9}};
+  const std::string piece(asking::FragmentedPayload::kPieceBytes, 'x');
   messages["query/request"] = OfGuest(asking::Request{ref, 10, 5'000, {4, 7, "namepayload"}});
   messages["query/fetch"] = OfGuest(asking::Fetch{ref, missing});
   messages["query/running"] = OfGuest(asking::Progress{ref, asking::Progress::kRunning});

@@ -72,7 +72,7 @@ class NameTableTest : public testing::Test {
     table_.SetKept({std::move(service), "any", Ip(n), true, zone}, is_listed);
   }
   void Stand(bool is_complete, const std::string& warning) {
-    table_.SetStanding({is_complete, warning});
+    table_.SetListFreshness({is_complete, warning});
     table_.Settle();
   }
   // "stale n1=10.0.0.1:80 =10.0.0.2:80".
@@ -100,10 +100,10 @@ TEST_F(NameTableTest, NamesThatShareADnsNameAreListed) {
   Set(1, {Of("api"), Of("web")});
   Set(2, {Of("api")});
   Member(3, "N1", Presence::kFailed);
-  EXPECT_EQ(absl::StrJoin(table_.NamesMerged(), ", "), "");
+  EXPECT_EQ(absl::StrJoin(table_.CollidingDnsNames(), ", "), "");
   Set(2, {Of("Web")});
   Member(3, "N1");
-  EXPECT_EQ(absl::StrJoin(table_.NamesMerged(), ", "),
+  EXPECT_EQ(absl::StrJoin(table_.CollidingDnsNames(), ", "),
             "members N1~0003 and n1~0001, services Web and web");
 }
 
@@ -236,7 +236,7 @@ TEST_F(NameTableTest, NamesWithDots) {
   Set(3, {Of("eu.web")});
   EXPECT_TRUE(table_.FindService("eu.web", "", {}).is_suffix) << "also if it has instances";
   Set(3, {});
-  EXPECT_EQ(absl::StrJoin(table_.NamesNotCarried("consul"), ","),
+  EXPECT_EQ(absl::StrJoin(table_.InvalidDnsNames("consul"), ","),
             "member " + std::string(64, 'x') + ",service a..b");
   Set(1, {});
   table_.Settle();
@@ -484,7 +484,7 @@ class DnsDoctorTest : public testing::Test {
  protected:
   DnsDoctorTest() {
     table_.SetMember({1, 1}, "n1", patient_.own_address, NameTable::Presence::kLive, "");
-    table_.SetStanding({true});
+    table_.SetListFreshness({true});
     EXPECT_TRUE(server_.Open({}).ok());
     patient_.settings.address = server_.address();
     port_ = std::to_string(server_.address().port());
@@ -516,9 +516,9 @@ class DnsDoctorTest : public testing::Test {
 
   runtime::Loop loop_;
   const TempFolder root_;
-  DnsPatient patient_{{Address::V4(0x7f000001, 0), {"muster.internal", "consul"}},
-                      "n1",
-                      Address::V4(0x0a000001, 7946)};
+  DnsCheckInput patient_{{Address::V4(0x7f000001, 0), {"muster.internal", "consul"}},
+                         "n1",
+                         Address::V4(0x0a000001, 7946)};
   NameTable table_{false};
   dns::Server server_{loop_.get(), patient_.settings, &table_};
   std::string port_;

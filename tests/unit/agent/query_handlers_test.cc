@@ -28,7 +28,7 @@ namespace {
 constexpr char kUntilGo[] = "until test -e go; do sleep 0.02; done";
 
 // Real programs behind a real hub. They run in a folder.
-class QueryHandlersTest : public member::HubRig {
+class QueryHandlersTest : public member::QueryHubFixture {
  protected:
   QueryHandlersTest() { agent_.backend.AddMember("n2").tags = {{"role", "web"}}; }
   ~QueryHandlersTest() override { Stop(); }

@@ -44,7 +44,7 @@ class QueriesTest : public ::testing::Test {
     return is_valid;
   }
   void Ask(uint64_t from, uint64_t lane, uint64_t number) {
-    Receive(from, Request{{lane, number, 1}, kBoot, 5000, Parcel("version", "").head()});
+    Receive(from, Request{{lane, number, 1}, kBoot, 5000, FragmentedPayload("version", "").head()});
   }
   void Run(Duration span) {
     const TimePoint end = h_.turn.now + span;
@@ -84,8 +84,8 @@ class QueriesTest : public ::testing::Test {
 TEST(ParcelTest, TakesPiecesInAnyOrderAndIgnoresWrongOnes) {
   std::string data;
   for (size_t i = 0; i < kQueryBytesMax; ++i) data.push_back(static_cast<char>(i % 251));
-  const Parcel whole(std::string(kQueryLabelBytesMax, 'n'), data);
-  Parcel copy(whole.head());
+  const FragmentedPayload whole(std::string(kQueryLabelBytesMax, 'n'), data);
+  FragmentedPayload copy(whole.head());
   copy.Add(1, "short");
   copy.Add(127, whole.piece(1));
   copy.Add(1000, whole.piece(1));
@@ -108,14 +108,15 @@ TEST_F(QueriesTest, AccountsForEachMember) {
   const QueryRef ref = Begin(9);
   EXPECT_EQ(Sent<Request>().size(), 7u);
 
-  Receive(1, Reply{ref, 0, 0, Parcel("", "1.2").head()});
-  Receive(1, Reply{ref, 0, 0, Parcel("", "again").head()});
-  Receive(2, Reply{ref, 1, 3, Parcel("exit code 3", "half").head()});
+  Receive(1, Reply{ref, 0, 0, FragmentedPayload("", "1.2").head()});
+  Receive(1, Reply{ref, 0, 0, FragmentedPayload("", "again").head()});
+  Receive(2, Reply{ref, 1, 3, FragmentedPayload("exit code 3", "half").head()});
   Receive(3, Progress{ref, Progress::kRunning});
   Receive(4, Progress{ref, Progress::kBusy});
   Receive(5, Progress{ref, Progress::kOtherRun});
   h_.Merge(Full(6, PartHarness::kFirst, wire::State::kFailed));
-  Receive(7, Reply{{ref.lane, ref.number + 1, 0}, 0, 0, Parcel("", "another query").head()});
+  Receive(
+      7, Reply{{ref.lane, ref.number + 1, 0}, 0, 0, FragmentedPayload("", "another query").head()});
   Run(kTimeout - Duration::Millis(1));
   EXPECT_EQ(ResultOf(6).status, Result::kGone);
   EXPECT_TRUE(Reports(Kind::kEnd).empty());
@@ -207,7 +208,7 @@ TEST_F(QueriesTest, SaysWhenNobodyWaitsAnyMore) {
 
 TEST_F(QueriesTest, RefusesAQueryForAnotherRun) {
   h_.Meet(1);
-  Receive(1, Request{{7, 1, 1}, kBoot + 1, 5000, Parcel("version", "").head()});
+  Receive(1, Request{{7, 1, 1}, kBoot + 1, 5000, FragmentedPayload("version", "").head()});
   EXPECT_TRUE(Reports(Kind::kQuery).empty());
   EXPECT_EQ(Sent<Progress>().at(0).stage, Progress::kOtherRun);
 }
@@ -225,7 +226,7 @@ TEST_F(QueriesTest, IsBusyRatherThanForgetful) {
 
 TEST_F(QueriesTest, RefusesMessagesBeyondTheLimits) {
   h_.Meet(1);
-  const std::string piece(Parcel::kPieceBytes, 'x');
+  const std::string piece(FragmentedPayload::kPieceBytes, 'x');
   const QueryRef ref{7, 1, 1};
   EXPECT_FALSE(Receive(1, Request{ref, kBoot, 5000, {0, kQueryBytesMax + 1, piece}}));
   EXPECT_FALSE(Receive(1, Request{ref, kBoot, 5000, {kQueryLabelBytesMax + 1, 900, piece}}));

@@ -168,8 +168,8 @@ TEST(LibraryTest, OneResetReplacesWhatTheProgramHasNotRead) {
       return absl::OkStatus();
     });
     ASSERT_TRUE(logged.ok());
-    EXPECT_STREQ(node->Next(0).value_or(Notice()).type, "reset");
-    EXPECT_EQ(node->Next(0).value_or(Notice()).name, "error");
+    EXPECT_STREQ(node->Next(0).value_or(LibraryEvent()).type, "reset");
+    EXPECT_EQ(node->Next(0).value_or(LibraryEvent()).name, "error");
   }
   EXPECT_EQ(node->resets(), 2u);
   Node::Close(node);

@@ -11,11 +11,11 @@
 
 namespace muster::embed {
 
-struct FreeIt {
+struct FreeDeleter {
   void operator()(const void* result) const { muster_free(result); }
 };
 template <typename T>
-using Owned = std::unique_ptr<const T, FreeIt>;
+using Owned = std::unique_ptr<const T, FreeDeleter>;
 
 // Only a test that fails waits so long.
 inline constexpr int kLongMs = 60'000;

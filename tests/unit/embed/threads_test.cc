@@ -105,8 +105,8 @@ void ExpectOnlyTheMemberEnds(const std::function<void(RunningMember&)>& fault, c
     fault(running);
   });
   EXPECT_TRUE(HasCause(status, errors::kMemberBroken)) << status;
-  Notice last;
-  while (const std::optional<Notice> notice = node->Next(-1)) last = *notice;
+  LibraryEvent last;
+  while (const std::optional<LibraryEvent> notice = node->Next(-1)) last = *notice;
   EXPECT_STREQ(last.type, "self.stopped");
   EXPECT_THAT(last.detail, ::testing::HasSubstr(text));
   Node::Close(node);

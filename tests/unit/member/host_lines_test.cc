@@ -77,7 +77,7 @@ TEST_F(HostLinesTest, AChangeCostsOnlyItsOwnLines) {
   EXPECT_LT(std::filesystem::file_size(changes_), 500u);
   std::ofstream(changes_, std::ios::app) << "host " << HostId{3, 1}.ToHex() << "\nhalf a li";
   EXPECT_TRUE(IsTrue()) << "after a crash";
-  lines_.WantWhole();
+  lines_.RequestFullRewrite();
   Save();
   EXPECT_FALSE(std::filesystem::exists(changes_));
   EXPECT_TRUE(IsTrue());
@@ -102,7 +102,7 @@ TEST_F(HostLinesTest, AfterAnErrorTheListIsWrittenWhole) {
 
 TEST_F(HostLinesTest, AnErrorEndsTheVersionEvenIfTheDiskKeepsFailing) {
   std::filesystem::create_directory(path_ + ".new");
-  lines_.WantWhole();
+  lines_.RequestFullRewrite();
   EXPECT_FALSE(lines_.NextJob()().ok());
   EXPECT_FALSE(lines_.NextJob()().ok());
   EXPECT_FALSE(lines_.has_more());

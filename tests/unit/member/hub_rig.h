@@ -19,7 +19,7 @@
 namespace muster::member {
 
 // A QueryHub on a real loop. The rig plays the node, and checks that it is called as a node may be.
-class HubRig : public testing::Test, public core::asking::QueryPort {
+class QueryHubFixture : public testing::Test, public core::asking::QueryPort {
  protected:
   using Kind = core::QueryReport::Kind;
   using Status = core::QueryResult::Status;

@@ -17,7 +17,7 @@ namespace {
 using Ids = std::vector<uint64_t>;
 
 // Answers "quick" within the call, and never answers "slow".
-struct FixedTaker : QueryTaker {
+struct FixedQueryHandler : QueryTaker {
   bool Take(const model::Queries::Incoming& query, Reply reply) override {
     if (query.name == "quick") reply({.data = "fixed"});
     if (query.name == "slow") last_reply = reply;
@@ -29,7 +29,7 @@ struct FixedTaker : QueryTaker {
   Ids dropped;
 };
 
-class QueryHubTest : public HubRig {
+class QueryHubTest : public QueryHubFixture {
  protected:
   QueryHubTest() { MakeHub({&fixed_}); }
 
@@ -39,7 +39,7 @@ class QueryHubTest : public HubRig {
     });
   }
 
-  FixedTaker fixed_;
+  FixedQueryHandler fixed_;
   Ids first_, second_;
 };
 
@@ -245,9 +245,9 @@ TEST(QueryTextsTest, ASummaryKeepsItsLimits) {
 
 TEST(QueryTextsTest, ALabelEndsWithAWholeCharacter) {
   const std::string whole = std::string(253, 'x') + "\xe2\x82\xac";
-  EXPECT_EQ(CutToLabel(whole + "y"), whole);
-  EXPECT_EQ(CutToLabel("x" + whole).size(), 254u);
-  EXPECT_EQ(CutToLabel(std::string(300, '\x80')).size(), 256u);
+  EXPECT_EQ(TruncateLabel(whole + "y"), whole);
+  EXPECT_EQ(TruncateLabel("x" + whole).size(), 254u);
+  EXPECT_EQ(TruncateLabel(std::string(300, '\x80')).size(), 256u);
 }
 
 }  // namespace

@@ -10,15 +10,15 @@
 namespace muster::model {
 namespace {
 
-RingPlace PlaceAt(const std::string& name, const std::string& zone,
-                  const char* address = "10.0.0.1:80") {
-  return RingPlace::Of(name, zone, *Address::Parse(address));
+OwnerCandidate PlaceAt(const std::string& name, const std::string& zone,
+                       const char* address = "10.0.0.1:80") {
+  return OwnerCandidate::Of(name, zone, *Address::Parse(address));
 }
 
 // Each name and each zone is one letter.
 std::string OwnersAmong(const std::string& key, const std::string& names, const std::string& zones,
                         size_t count) {
-  std::vector<RingPlace> places(names.size());
+  std::vector<OwnerCandidate> places(names.size());
   for (size_t i = 0; i < names.size(); ++i) places[i] = PlaceAt({names[i]}, {zones[i]});
   std::string owners;
   for (const size_t index : FindOwners(key, places, count)) owners += names[index];

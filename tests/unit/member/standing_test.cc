@@ -216,9 +216,9 @@ TEST_F(StandingTest, APeerThatDiffersBrieflyIsConverging) {
   Confirm();
   core::Agreement peers;
   peers.differing.push_back({HostId(), facts_.now, false});
-  EXPECT_EQ(Judge(facts_, details_).ConsensusWith(peers), Consensus::kConverging);
+  EXPECT_EQ(Judge(facts_, details_).ConsensusWith(peers), PeerAgreement::kConverging);
   peers.differing[0].is_lasting = true;
-  EXPECT_EQ(Judge(facts_, details_).ConsensusWith(peers), Consensus::kNone);
+  EXPECT_EQ(Judge(facts_, details_).ConsensusWith(peers), PeerAgreement::kNone);
 }
 
 TEST(RankTest, ACauseExplainsItsSymptoms) {
@@ -254,7 +254,7 @@ class RefusalsTest : public StandingTest {
     return StateOf(facts);
   }
 
-  Refusals refusals_;
+  JoinFailures refusals_;
   const wire::Update alive_ = Member(1, wire::State::kAlive);
   const wire::Update left_ = Member(2, wire::State::kLeft);
 };

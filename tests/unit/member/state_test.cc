@@ -152,7 +152,7 @@ std::string FindWrongColumn(const Case& c) {
   const bool has_only_one_fact = c.store <= kHangs && c.rows <= kDeadRow && !c.are_rows_late &&
                                  c.key == kNoRefusal && !is_refused && !c.is_address_lost;
   if (!must_fail && has_only_one_fact && !standing.is_ok()) return "check fails";
-  if ((standing.ConsensusWith({}) == Consensus::kFull) != is_good) return "agreement";
+  if ((standing.ConsensusWith({}) == PeerAgreement::kFull) != is_good) return "agreement";
 
   if (ListDoubt(facts, List::kValues).finding.empty() != is_good) return "warning";
   const bool knows_nothing = !c.has_met() && c.is_new() && c.has_row_since_start(kSilentRow);

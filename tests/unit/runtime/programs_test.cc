@@ -38,7 +38,7 @@ int FateOfChild(bool releases) {
   while (child == 0) pause();
   const pid_t holder = fork();
   if (holder == 0) {
-    Lifeline lifeline;
+    ParentDeathSignal lifeline;
     lifeline.Open(SIGUSR1);
     lifeline.Tie(child);
     if (releases) lifeline.Release();
