@@ -10,12 +10,12 @@
 #include "src/base/rng.h"
 #include "src/sim/cluster.h"
 #include "tests/referee/bounds.h"
-#include "tests/referee/event_referee.h"
+#include "tests/referee/event_property_checker.h"
 #include "tests/referee/ground_truth.h"
-#include "tests/referee/list_referee.h"
+#include "tests/referee/list_property_checker.h"
 #include "tests/referee/lists.h"
 #include "tests/referee/nemesis.h"
-#include "tests/referee/record_referee.h"
+#include "tests/referee/record_property_checker.h"
 
 namespace muster::referee {
 namespace {

@@ -27,7 +27,7 @@
 #include "src/cli/run/process_tree.h"
 #include "src/cli/run/stop_sequence.h"
 #include "src/runtime/programs/descriptors.h"
-#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/parent_death_signal.h"
 #include "src/runtime/programs/program_check.h"
 
 namespace muster::cli {

@@ -15,7 +15,7 @@
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/descriptors.h"
 #include "src/runtime/programs/environment.h"
-#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/parent_death_signal.h"
 #include "src/runtime/programs/process_groups.h"
 #include "src/runtime/programs/program_run.h"
 

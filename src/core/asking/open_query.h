@@ -9,10 +9,10 @@
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/asking/parcel.h"
-#include "src/core/asking/query_mailer.h"
+#include "src/core/asking/fragmented_payload.h"
 #include "src/core/asking/query_messages.h"
 #include "src/core/asking/query_port.h"
+#include "src/core/asking/query_sender.h"
 #include "src/core/common/query_report.h"
 #include "src/core/guests/guests.h"
 

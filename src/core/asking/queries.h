@@ -10,8 +10,8 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/asking/open_query.h"
-#include "src/core/asking/query_mailer.h"
 #include "src/core/asking/query_port.h"
+#include "src/core/asking/query_sender.h"
 #include "src/core/asking/responder.h"
 #include "src/core/guests/guests.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "src/core/asking/parcel.h"
+#include "src/core/asking/fragmented_payload.h"
 #include "src/core/asking/query_port.h"
 #include "src/core/common/query_report.h"
 

@@ -9,9 +9,9 @@
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
-#include "src/core/asking/parcel.h"
-#include "src/core/asking/query_mailer.h"
+#include "src/core/asking/fragmented_payload.h"
 #include "src/core/asking/query_messages.h"
+#include "src/core/asking/query_sender.h"
 #include "src/core/common/query_report.h"
 #include "src/core/guests/guests.h"
 

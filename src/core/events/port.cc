@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "src/core/events/confined_events.h"
 #include "src/core/events/events.h"
+#include "src/core/events/gated_events.h"
 #include "src/core/events/unique_numbers.h"
 
 namespace muster::core::events {

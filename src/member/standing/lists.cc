@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "src/member/standing/refusals.h"
+#include "src/member/standing/join_failures.h"
 
 namespace muster::standing {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
+#include "src/member/standing/join_failures.h"
 #include "src/member/standing/lists.h"
-#include "src/member/standing/refusals.h"
 #include "src/wire/message.h"
 
 namespace muster::standing {

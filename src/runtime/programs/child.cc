@@ -18,7 +18,7 @@
 #include "src/base/strings.h"
 #include "src/runtime/programs/descriptor_limit.h"
 #include "src/runtime/programs/descriptors.h"
-#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/parent_death_signal.h"
 #include "src/runtime/programs/process_groups.h"
 #include "src/runtime/programs/program_check.h"
 

@@ -20,7 +20,7 @@
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/agent/log_lines.h"
 #include "tests/unit/api/fakes.h"
-#include "tests/unit/member/hub_rig.h"
+#include "tests/unit/member/query_hub_fixture.h"
 
 namespace muster::agent {
 namespace {

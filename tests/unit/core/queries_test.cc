@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/core/asking/fragmented_payload.h"
 #include "src/core/asking/open_query.h"
-#include "src/core/asking/parcel.h"
 #include "src/core/asking/query_messages.h"
 #include "src/core/asking/responder.h"
 #include "src/core/guests/fields.h"

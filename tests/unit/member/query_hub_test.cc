@@ -9,7 +9,7 @@
 #include "src/api/offer/pattern.h"
 #include "src/member/queries/query_taker.h"
 #include "src/member/queries/query_texts.h"
-#include "tests/unit/member/hub_rig.h"
+#include "tests/unit/member/query_hub_fixture.h"
 
 namespace muster::member {
 namespace {

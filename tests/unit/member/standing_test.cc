@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "src/base/error_codes.h"
+#include "src/member/standing/join_failures.h"
 #include "src/member/standing/lists.h"
-#include "src/member/standing/refusals.h"
 #include "tests/unit/core/claims.h"
 #include "tests/unit/core/node_harness.h"
 

@@ -21,8 +21,8 @@
 
 #include "src/runtime/loop/errands.h"
 #include "src/runtime/programs/environment.h"
-#include "src/runtime/programs/lifeline.h"
 #include "src/runtime/programs/notify_socket.h"
+#include "src/runtime/programs/parent_death_signal.h"
 #include "src/runtime/programs/program_check.h"
 #include "src/runtime/programs/program_run.h"
 #include "tests/testing/temp_folder.h"

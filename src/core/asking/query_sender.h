@@ -8,7 +8,7 @@
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/asking/parcel.h"
+#include "src/core/asking/fragmented_payload.h"
 #include "src/core/asking/query_messages.h"
 #include "src/core/guests/fields.h"
 #include "src/core/guests/guests.h"

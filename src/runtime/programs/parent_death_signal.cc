@@ -1,4 +1,4 @@
-#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/parent_death_signal.h"
 
 #include <fcntl.h>
 #include <unistd.h>

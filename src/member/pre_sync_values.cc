@@ -1,4 +1,4 @@
-#include "src/member/early_values.h"
+#include "src/member/pre_sync_values.h"
 
 #include "src/base/error.h"
 #include "src/runtime/event_log.h"

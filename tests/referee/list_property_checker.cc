@@ -1,4 +1,4 @@
-#include "tests/referee/list_referee.h"
+#include "tests/referee/list_property_checker.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "tests/referee/record_referee.h"
+#include "tests/referee/record_property_checker.h"
 
 #include <algorithm>
 #include <array>

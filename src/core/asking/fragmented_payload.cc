@@ -1,4 +1,4 @@
-#include "src/core/asking/parcel.h"
+#include "src/core/asking/fragmented_payload.h"
 
 #include "src/base/check.h"
 

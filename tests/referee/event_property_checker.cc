@@ -1,4 +1,4 @@
-#include "tests/referee/event_referee.h"
+#include "tests/referee/event_property_checker.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "src/member/standing/refusals.h"
+#include "src/member/standing/join_failures.h"
 
 #include <algorithm>
 #include <vector>

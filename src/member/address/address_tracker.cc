@@ -1,4 +1,4 @@
-#include "src/member/address/address_keeper.h"
+#include "src/member/address/address_tracker.h"
 
 #include <algorithm>
 #include <cstddef>

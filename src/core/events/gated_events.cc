@@ -1,4 +1,4 @@
-#include "src/core/events/confined_events.h"
+#include "src/core/events/gated_events.h"
 
 #include <algorithm>
 #include <utility>
