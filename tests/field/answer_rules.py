@@ -3,7 +3,7 @@
 import dataclasses
 from collections.abc import Iterator, Mapping
 
-from diary import Diary
+from diary import ScenarioLog
 from ledger import Ledger
 from list_rules import LISTS, LOOK, NEWS, WARNINGS
 from truth import Facts, Mark, State, Truth
@@ -24,7 +24,7 @@ class Reading:
 
 
 class AnswerJudge:
-    def __init__(self, truth: Truth, views: Views, ledger: Ledger, diary: Diary) -> None:
+    def __init__(self, truth: Truth, views: Views, ledger: Ledger, diary: ScenarioLog) -> None:
         self._truth, self._views, self._ledger, self._diary = truth, views, ledger, diary
         self._wrong_since: dict[Facts, dict[tuple[Facts, str], float]] = {}
 

@@ -6,7 +6,7 @@ from typing import TextIO
 from truth import Clock
 
 
-class Diary:
+class ScenarioLog:
     def __init__(self, clock: Clock, file: TextIO) -> None:
         self._clock, self._file = clock, file
         self._findings: dict[tuple[str, object], str] = {}

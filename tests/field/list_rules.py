@@ -7,7 +7,7 @@ To add a property, write a Rule, and name it in RULES.
 import dataclasses
 from collections import Counter
 
-from diary import Diary
+from diary import ScenarioLog
 from truth import LONG_AGO, NEVER, POWER_CUT, Facts, Mark, State, Truth
 from views import UP, Row, Rows, Views
 
@@ -194,7 +194,7 @@ RULES: tuple[type[Rule], ...] = (Silences, Neighbours, Lists, Left, Goodbyes, Da
 class ListJudge:
     """Applies the rules to each list that an agent shows."""
 
-    def __init__(self, truth: Truth, views: Views, diary: Diary) -> None:
+    def __init__(self, truth: Truth, views: Views, diary: ScenarioLog) -> None:
         self._truth, self._views, self._diary = truth, views, diary
         self._rules = [rule(truth, views) for rule in RULES]
         self._wrong_since: dict[Facts, float] = {}

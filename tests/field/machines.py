@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from diary import Diary
+from diary import ScenarioLog
 from disks import Disk
 from host_rules import judge_exit, judge_other_exit
 from tests.harness import agents, switches
@@ -29,7 +29,7 @@ class Machine:
     slow_syncs: SlowSyncs  # only if a step of the history needs it
 
     def __init__(self, facts: Facts, switch: switches.Switch, folder: Path, logs: Path,
-                 diary: Diary) -> None:
+                 diary: ScenarioLog) -> None:
         self.facts = facts
         self.home = folder / str(facts)  # its /etc and /run
         self.home.mkdir()

@@ -12,8 +12,8 @@ import threading
 from pathlib import Path
 from typing import Any
 
-from calm_rules import Survey
-from diary import Diary
+from convergence_checks import Survey
+from diary import ScenarioLog
 from history import History
 from ledger import HANDLER, PLAIN, READER
 from machines import AGENT, Machine
@@ -68,7 +68,7 @@ class Muster(Product):
     """Each host has a reader. Even hosts have a handler, odd ones a feed, and n1 to n3 a server."""
     names_sick_hosts = True
 
-    def __init__(self, history: History, diary: Diary, folder: Path, program: str,
+    def __init__(self, history: History, diary: ScenarioLog, folder: Path, program: str,
                  release: str, is_mixed: bool) -> None:
         """`is_mixed`: the even hosts run `release` from the start."""
         super().__init__(history, diary)

@@ -19,7 +19,7 @@ from pathlib import Path
 sys.path.insert(1, str(Path(__file__).resolve().parents[2]))
 
 from catalogue import KINDS  # noqa: E402
-from diary import Diary  # noqa: E402
+from diary import ScenarioLog  # noqa: E402
 from history import parse  # noqa: E402
 from muster import Muster  # noqa: E402
 from outcome import Job, Outcome, Verdict  # noqa: E402
@@ -55,7 +55,7 @@ class Player:
         LOGS.mkdir()
         start = time.monotonic()
         self._truth = Truth(lambda: time.monotonic() - start)
-        self._diary = Diary(self._truth.now, open(LOGS / "diary", "w", buffering=1))
+        self._diary = ScenarioLog(self._truth.now, open(LOGS / "diary", "w", buffering=1))
         product = Serf(self._history, self._diary) if job.is_serf else Muster(
             self._history, self._diary, FOLDER, job.program, job.release, job.is_mixed)
         self._rack = Rack(self._history, product, self._truth, self._diary, FOLDER, LOGS)

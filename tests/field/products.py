@@ -6,8 +6,8 @@ import dataclasses
 import os
 import subprocess
 
-from calm_rules import Survey
-from diary import Diary
+from convergence_checks import Survey
+from diary import ScenarioLog
 from history import History
 from machines import Machine
 from views import Rows
@@ -32,7 +32,7 @@ class Result:
 class Product(abc.ABC):
     names_sick_hosts = False
 
-    def __init__(self, history: History, diary: Diary) -> None:
+    def __init__(self, history: History, diary: ScenarioLog) -> None:
         self.seeds = list(SEEDS) if history.join == "list" else []
         self.key = new_key() if history.key else ""  # what the operator gives to a new host
         self._history, self._diary = history, diary

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from answer_rules import AnswerJudge
-from diary import Diary
+from diary import ScenarioLog
 from history import History
 from ledger import READER, Ledger
 from list_rules import LOOK, ListJudge
@@ -88,7 +88,7 @@ class Redis:
 
 
 class Rack:
-    def __init__(self, history: History, product: Product, truth: Truth, diary: Diary,
+    def __init__(self, history: History, product: Product, truth: Truth, diary: ScenarioLog,
                  folder: Path, logs: Path) -> None:
         self.history, self.product, self.truth, self.diary = history, product, truth, diary
         self.views, self.ledger = Views(truth, product.names_sick_hosts), Ledger()

@@ -4,9 +4,9 @@ import contextlib
 import time
 from typing import ContextManager
 
-import calm_rules
+import convergence_checks
 from admin import Admin
-from calm_rules import Evidence, Survey
+from convergence_checks import Evidence, Survey
 from catalogue import KINDS
 from history import Step
 from machines import Machine
@@ -64,7 +64,7 @@ class Referee:
         return ""
 
     def _wrong_list(self) -> str:
-        return next(calm_rules.wrong_lists(self._rack.truth, self._rack.views), "")
+        return next(convergence_checks.wrong_lists(self._rack.truth, self._rack.views), "")
 
     def take_steps(self) -> None:
         start = self._now()
@@ -142,7 +142,7 @@ class Referee:
         side_by_side(survey, members)
         evidence = Evidence(rack.truth, rack.views, rack.ledger, surveys,
                             frozenset(host.facts for host in rack.hosts() if WEB in host.units))
-        wrong += [(rule.name, text, rule.is_final) for rule, text in calm_rules.judge_all(evidence)]
+        wrong += [(rule.name, text, rule.is_final) for rule, text in convergence_checks.judge_all(evidence)]
         for name, text, _ in wrong:
             rack.diary.note(f"    not well: [{name}] {text}")
         return wrong

@@ -9,7 +9,7 @@ import time
 from collections import defaultdict
 from typing import Any
 
-from diary import Diary
+from diary import ScenarioLog
 from ledger import HANDLER, PLAIN, READER, VALUE, Ledger, Received, Sent
 from machines import Machine
 from muster import Muster, has_handler, lines_of
@@ -28,7 +28,7 @@ def _last_event(line: bytes) -> dict[str, Any]:
 
 
 class Workload:
-    def __init__(self, muster: Muster, truth: Truth, ledger: Ledger, diary: Diary,
+    def __init__(self, muster: Muster, truth: Truth, ledger: Ledger, diary: ScenarioLog,
                  seed: int) -> None:
         self._muster, self._truth, self._ledger, self._diary = muster, truth, ledger, diary
         self._seed, self._numbers = seed, itertools.count(1)

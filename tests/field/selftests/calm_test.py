@@ -1,7 +1,7 @@
 """Each property after the calm is broken by made-up observations, and not by true ones."""
 
-import calm_rules
-from calm_rules import Evidence, Survey
+import convergence_checks
+from convergence_checks import Evidence, Survey
 from ledger import FOREIGN, HANDLER, PLAIN, READER, VALUE, Change, Ledger, Received, Sent
 from made_up import ClusterTest
 from truth import LONG_AGO, NEVER, Facts, Mark
@@ -21,7 +21,7 @@ class CalmTest(ClusterTest):
         self.ledger.received[self.b, HANDLER] = []
 
     def assert_broken(self, *names: str) -> None:
-        wrong = calm_rules.judge_all(
+        wrong = convergence_checks.judge_all(
             Evidence(self.truth, self.views, self.ledger, self.surveys, frozenset([self.a])))
         self.assertEqual({rule.name for rule, _ in wrong}, set(names), wrong)
 
@@ -48,7 +48,7 @@ class CalmTest(ClusterTest):
     def test_each_rule_has_a_test(self) -> None:
         with open(__file__, encoding="utf-8") as file:
             text = file.read()
-        for rule in calm_rules.RULES:
+        for rule in convergence_checks.RULES:
             self.assertIn(f'assert_broken("{rule.name}")', text)
 
     def test_a_list_is_wrong(self) -> None:

@@ -5,7 +5,7 @@ import io
 import unittest
 from typing import Any
 
-from diary import Diary
+from diary import ScenarioLog
 from list_rules import ListJudge
 from truth import Facts, Mark, State, Truth
 from views import Row, Views
@@ -17,7 +17,7 @@ class ClusterTest(unittest.TestCase):
     def setUp(self) -> None:
         self.time = 0.0
         self.truth = Truth(lambda: self.time)
-        self.views, self.log = Views(self.truth), Diary(self.truth.now, io.StringIO())
+        self.views, self.log = Views(self.truth), ScenarioLog(self.truth.now, io.StringIO())
         self.judge = ListJudge(self.truth, self.views, self.log)
         self.a, self.b, self.c = (self.truth.add_host() for _ in range(3))
         self.shown: dict[Facts, dict[str, Row]] = {}
