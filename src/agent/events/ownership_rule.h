@@ -37,7 +37,7 @@ struct Verdict {
   enum class Action : uint8_t {
     kWait,      // decide again with new replies
     kInvite,    // `members` are new hosts, which must first adopt the holder's origin
-    kShare,     // share the data with all contacts
+    kShare,     // share the data with all other running members
     kComplete,  // share the data and end the rename, because a contact has completed it
     kArchive,   // archive the data, because `members` belong to another cluster
   };

@@ -24,7 +24,8 @@ struct Piece {
   // items, so that the total does not depend on the piece boundaries.
   uint64_t news = 0;
   uint64_t tag = 0;
-  std::shared_ptr<const void> source;  // prevents reuse of a pointer that is part of the cache key
+  // Keeps alive the object whose address is in the cache key, so that the address is not reused.
+  std::shared_ptr<const void> source;
 };
 
 // A cache of pieces. The key is a digest of all data from which the piece was built.

@@ -14,7 +14,7 @@ struct NearOptions {
   bool is_asked = false;
   std::optional<int64_t> minimum = {};
 
-  // Adds both flags to a command. This object must live as long as the command.
+  // Adds --near and --near-min to a command. This object must live as long as the command.
   void AddTo(CommandDef* command);
   std::optional<Failure> Check() const;
   // Returns how many instances must be up for only the local zone to be used, or 0 if zone affinity

@@ -35,7 +35,8 @@ class CatchUp {
   static constexpr size_t kSample = 24;
   // The first request timeout after a join. It doubles up to one probe period.
   static constexpr Duration kFirstPatience = Duration::Millis(25);
-  // After this many matches, the request timeout is half a probe period.
+  // Once this member has synchronized with this many peers, the request timeout is half a probe
+  // period, because fast retries would slow down the simultaneous start of many members.
   static constexpr size_t kFastMatches = 4;
   static constexpr int kTriesPerPeer = 5;
 

@@ -21,8 +21,8 @@ std::vector<std::string> ServiceBases();
 // "<IP>_<port>": "/run/muster" for root, else "$XDG_RUNTIME_DIR/muster". Empty if that is not set.
 std::string SpareSocketBase();
 
-// Makes a relative path absolute. It starts at $BUILD_WORKING_DIRECTORY, where the user called
-// `bazel run`, or else at the current folder. An empty path stays empty.
+// Resolves a relative path against $BUILD_WORKING_DIRECTORY (where the user called `bazel run`), or
+// against the current directory if that is not set. An empty path stays empty.
 std::string FromUserFolder(const std::string& path);
 
 // A warning with its remedy if every user of this host can read or change this file, which holds a

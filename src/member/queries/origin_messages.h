@@ -27,10 +27,10 @@ struct Origin {
 // The state of a member's data after the name change. The numbers are part of the wire format.
 enum class OriginStage : uint8_t {
   kNone = 0,      // it has no data from before a change
-  kPending = 1,   // it has not shared them under the new name
-  kShared = 2,    // it shares them with some members, but the rename is not complete
+  kPending = 1,   // it has not shared the data under the new name
+  kShared = 2,    // it shares the data with some members, but the rename is not complete
   kRenamed = 3,   // the rename is complete
-  kArchived = 4,  // it has archived them, because it was moved to another cluster
+  kArchived = 4,  // the data is archived, because the member was moved to another cluster
 };
 
 struct OriginQuestion {
@@ -48,7 +48,8 @@ struct OriginAnswer {
   bool knows_origin = false;  // the Origin::host of the question is one of its former peers
   bool has_data = false;      // it has at least one retained value
   bool has_journal = false;   // false in the library
-  // The first member that it reached under this name. Zero if either has restarted since.
+  // The first peer that the responder connected to under the current cluster name. Zero if there is
+  // none, or if the responder or that peer has restarted since.
   HostId first_peer;
   // Whether it had retained values before it reached `first_peer`, except those set while joining.
   bool had_values = false;

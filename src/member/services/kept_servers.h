@@ -60,8 +60,8 @@ class KeptServers {
   void Lose(const model::KeptServer& server, bool is_former);
   // Stops tracking an instance, because its member reports its status again.
   void Forget(const model::ServiceInstance& server);
-  // Schedules a review of this member's instances. Call it when the member's state may have
-  // changed.
+  // Schedules a check of which instances of `member` to keep as fallbacks. Call it when that
+  // member's state may have changed.
   void Look(const HostId& member);
   // Schedules a review if one is needed. Call it when an instance of this service has changed.
   void LookAtService(const std::string& name);
