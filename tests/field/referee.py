@@ -142,7 +142,8 @@ class Referee:
         side_by_side(survey, members)
         evidence = Evidence(rack.truth, rack.views, rack.ledger, surveys,
                             frozenset(host.facts for host in rack.hosts() if WEB in host.units))
-        wrong += [(rule.name, text, rule.is_final) for rule, text in convergence_checks.judge_all(evidence)]
+        wrong += [(rule.name, text, rule.is_final)
+                  for rule, text in convergence_checks.judge_all(evidence)]
         for name, text, _ in wrong:
             rack.diary.note(f"    not well: [{name}] {text}")
         return wrong
