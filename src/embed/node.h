@@ -36,7 +36,7 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   static void Close(std::shared_ptr<Node> node);
   Node();  // use Open() instead
 
-  // Both run their argument on the member's thread, and wait for its result.
+  // Call() and Await() run `command` on the member's thread, and block until it has a result.
   absl::Status Call(const std::function<absl::Status(RunningMember&)>& command);
   absl::Status Await(const std::function<void(RunningMember&, RunningMember::Done)>& command);
   absl::Status Leave(int ms);
@@ -65,7 +65,7 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   const pid_t process_ = getpid();
   std::atomic<size_t> log_level_ = 0;
   runtime::Mailbox<LibraryEvent> queue_;
-  runtime::Guarded<std::optional<Error>> left_;  // the result of the leave
+  runtime::Guarded<std::optional<Error>> left_;  // the result of leaving the cluster, once known
   runtime::LoopThread thread_;
   std::unique_ptr<RunningMember> member_;     // used only on `thread_`
   std::vector<std::string> filter_warnings_;  // used only on `thread_`

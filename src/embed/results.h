@@ -24,8 +24,8 @@ void FreeResult(const void* result);
 // Returns the node that produced this list, or null if the node is closed or the list is empty.
 std::shared_ptr<Node> SourceOf(const muster_list& list);
 
-// These implement muster_owner() and muster_owners(). The members in `list` must come from
-// MakeResult(). `tag` is a tag filter with an exact value, or null.
+// OwnerIn() and OwnersIn() implement muster_owner() and muster_owners(). The members in `list` must
+// come from MakeResult(). `tag` is a tag filter with an exact value, or null.
 const muster_member* OwnerIn(const muster_list& list, const char* key, const char* tag);
 size_t OwnersIn(const muster_list& list, const char* key, const char* tag,
                 const muster_member** owners, size_t count);

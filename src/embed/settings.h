@@ -11,7 +11,7 @@
 
 namespace muster::embed {
 
-// The settings `key` and `key-secret`. At most one is set.
+// The encryption keys from the setting `key` or `key-secret`. At most one field is set.
 struct GivenKeys {
   std::string text;  // `key`, in the format of a key file
   // `key-secret`: a file that is never written, and may be a symlink or readable by other users.

@@ -57,7 +57,7 @@ Roster ServersOf(const member::Member& member, const std::string& service);
 std::vector<LibraryEvent> RetainedOf(const member::Member& member,
                                      const std::optional<std::string>& name);
 
-// These convert an event for the application. They return nullopt if it is internal.
+// Each overload converts an event for the application. Internal events yield nullopt.
 std::optional<LibraryEvent> LibraryEventOf(const core::Node& node, const core::Event& event);
 std::optional<LibraryEvent> LibraryEventOf(const core::Node& node, const core::EventReport& report);
 LibraryEvent LibraryEventOf(const core::Node& node, const model::ServiceChange& change);

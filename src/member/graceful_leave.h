@@ -27,7 +27,8 @@ class GracefulLeave {
         is_joining_(std::move(is_joining)),
         timer_(driver->loop()) {}
 
-  // Fails like Driver::Leave(). A second call during the wait does nothing.
+  // Starts leaving the cluster, and can return the errors of Driver::Leave(). A second call does
+  // nothing while the member is waiting for a peer to confirm its events.
   absl::Status Begin();
   bool has_begun() const { return !deadline_.is_never(); }
   // Returns a warning if the node began to leave with unconfirmed events, or else an empty string.

@@ -57,10 +57,12 @@ class Member {
 
   // The owner's callbacks. Neither these nor any other callback passed to Member may be empty.
   struct Hooks {
-    // The saved state of user events, and the receiver of new ones, which must not call the member.
+    // `user_events` is the saved state of user events. `on_event_reports` receives new events, and
+    // must not call back into the Member.
     core::events::Start user_events;
     std::function<void(const std::vector<core::EventReport>&)> on_event_reports;
-    // These two are passed on to ServiceKeeper::Options.
+    // `on_service_change` receives each service event. `on_services_moved` reports changes that
+    // produce no event: those of an address, or of the fallback instances (see KeptServers).
     std::function<void(const model::ServiceChange&)> on_service_change;
     std::function<void()> on_services_moved;
     // Returns this member's response to `muster status --all`.
@@ -76,10 +78,12 @@ class Member {
   Member(uv_loop_t* loop, const Settings* settings, StartKeys keys, const Inherited& inherited);
 
   // ---- Startup ----
-  // Locks the data directory, and advances the epoch in the identity file. It blocks on disk I/O.
+  // Locks the data directory, and advances the epoch (the restart counter) in the identity file. It
+  // blocks on disk I/O.
   absl::Status Open();
-  // Chooses the address, and catches up with any key replacement that the member has missed. It
-  // then calls `make_hooks` and binds the sockets. On success, all components below exist.
+  // Chooses the advertised address, catches up with any missed replacement of the encryption key,
+  // calls `make_hooks` and binds the sockets. On success, driver(), services() and the other
+  // component accessors may be used.
   absl::Status Bind(const std::function<Hooks()>& make_hooks);
   // Begins to pass each node event to `before`, then to the components, and then to `after`.
   // Incoming queries wait until the owner calls queries().Open().
@@ -155,7 +159,8 @@ class Member {
   std::unique_ptr<PreSyncValues> user_events_;
   std::unique_ptr<GracefulLeave> leave_;
   standing::JoinFailures refusals_;
-  // facts() updates these, so that a later synchronization cannot revoke reported readiness.
+  // The startup stages reached so far. facts() records them, so that a member that has reported
+  // itself ready does not become unready during a later synchronization.
   mutable standing::Milestones milestones_;
   runtime::Timer milestone_timer_;
   std::function<void(standing::Facts*)> add_facts_;

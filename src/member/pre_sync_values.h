@@ -26,7 +26,8 @@ class PreSyncValues : public core::events::Port {
  public:
   struct Node {
     core::events::Port* port = nullptr;
-    std::function<absl::Status(const std::function<void()>& command)> run;  // as Driver::Command
+    // Runs a function that may use `port`; see runtime::Driver::Command.
+    std::function<absl::Status(const std::function<void()>& command)> run;
     std::function<bool()> has_all_values;
     bool has_journal = false;  // if true, the owner calls Written() for each local event
   };
@@ -50,7 +51,7 @@ class PreSyncValues : public core::events::Port {
  private:
   struct Early {
     UserEventRef value;
-    bool is_replaced = false;  // an older value has replaced it, so it must be resent
+    bool is_replaced = false;  // an older value has overwritten `value`, which must be resent
   };
 
   void SendAgain();
@@ -58,7 +59,8 @@ class PreSyncValues : public core::events::Port {
   Node node_;
   runtime::Timer timer_;
   Sequence last_sent_;
-  std::map<std::pair<std::string, std::string>, Early> early_;  // by name and key
+  // The local retained values that are resent if overwritten, by event name and event key.
+  std::map<std::pair<std::string, std::string>, Early> early_;
 };
 
 }  // namespace muster::member

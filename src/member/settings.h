@@ -25,24 +25,28 @@ struct Settings {
   std::string name;
   std::string cluster;
   Address bind;
-  // Only set without --bind; see runtime::Driver::Config::adds_ipv6.
+  // Whether the member also listens on IPv6 once it or a peer has an IPv6 address. This is true
+  // only without --bind.
   bool adds_ipv6 = false;
   Address advertise;
   // Why `advertise` is unset. The host may get an address later, so this is not a settings error.
   absl::Status no_address;
-  std::optional<AddressRule> address_rule;  // unset: the user has given the address
-  std::vector<std::string> seeds;           // each a valid runtime::PeerTarget
-  std::optional<Duration> join_timeout;     // unset: keep trying
+  // How to choose the advertised address. It is unset if the user has configured a fixed one.
+  std::optional<AddressRule> address_rule;
+  std::vector<std::string> seeds;        // the hosts to join; each is a valid runtime::PeerTarget
+  std::optional<Duration> join_timeout;  // if unset, the member keeps trying to join
   core::Profile profile = core::Profile::kLan;
   core::Options options;
   int min_members = 1;  // the host is not ready while fewer members are up
   bool exit_if_isolated = false;
-  wire::Tags tags;               // sorted
+  wire::Tags tags;               // the member's tags, sorted
   bool keeps_last_tags = false;  // no tags are configured, so the saved ones are reused
   std::string data_dir;          // if empty, nothing is saved, and each start is a new member
   KeySettings keys;
   std::vector<ServiceSettings> services;
-  bool serves_host = true;         // false in the library; see ServiceKeeper::Options
+  // True in an agent. False in the library, whose services end with the application and are not
+  // saved.
+  bool serves_host = true;
   std::vector<std::string> notes;  // for the log: values that were chosen automatically
 };
 

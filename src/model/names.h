@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-// The names of statuses and event types. They are released, so a name never changes.
+// The names of statuses and event types. They are part of the public API, so they must not change.
 
 namespace muster::model {
 
@@ -18,7 +18,7 @@ constexpr bool IsUp(std::string_view status) { return status == "alive" || statu
 
 enum class ServiceStatus : uint8_t {
   kUp,
-  kDraining,  // it still responds, but should get no new clients
+  kDraining,  // the instance still responds, but should get no new clients
   kDown,
   kUnknown,  // a newer release has published a status that this one does not know
 };

@@ -19,7 +19,7 @@ namespace muster::model {
 inline constexpr Duration kEveryMin = Duration::Millis(100);
 inline constexpr Duration kEveryMax = Duration::Seconds(3600);
 inline constexpr uint16_t kFailuresMax = 100;
-// The largest weight that HAProxy takes.
+// The largest load balancing weight of a service, which is the limit of HAProxy.
 inline constexpr uint16_t kWeightMax = 256;
 
 // What a user can set for a service, besides its name, port and tags.
@@ -30,7 +30,7 @@ struct ServiceAttributes {
   std::string check = {};
   CheckOptions check_options = {};
   Duration every = Duration::Seconds(2);
-  uint16_t failures = 0;  // consecutive failed checks that mark it down; 0 for the default
+  uint16_t failures = 0;  // consecutive failed checks that mark the service down; 0: the default
   uint16_t weight = 0;    // the load balancing weight; 0 if none was given
 };
 
@@ -45,14 +45,14 @@ struct ServiceField {
   enum Setters : uint8_t { kConfigAndRun, kAlsoApi, kAlsoLibrary };
 
   std::string_view key;  // the attribute's name in the config file
-  // The member that holds the value. Its type selects the parser.
+  // Points to the struct field that stores the attribute. The field's type selects the parser.
   std::variant<std::string ServiceAttributes::*, uint16_t ServiceAttributes::*,
                Duration ServiceAttributes::*, Address ServiceAttributes::*,
                std::string CheckOptions::*, bool CheckOptions::*>
       member;
   Subject subject;
   Setters setters;
-  const char* since;  // the first version that has it; null if that is 0.9.0 or earlier
+  const char* since;  // the release that added the attribute; null for 0.9.0 or earlier
   const char* value;  // the value's name in the help text; empty for a switch
   const char* help;
   // For a numeric attribute: its upper limit, the suggested fix for a bad value, and how many bytes
@@ -68,11 +68,11 @@ struct ServiceField {
 // Returns all attributes, in the order of `muster run --help`.
 std::span<const ServiceField> ServiceFields();
 
-// Parses the attributes that the object `values` has, and ignores its other keys. It parses those
-// of the service before those of its check, and stops at the first error.
+// Parses the service attributes in the JSON object `values`, and ignores other keys. Health check
+// attributes are parsed last, and parsing stops at the first error.
 absl::Status ReadServiceFields(const Json& values, CheckSource source, ServiceAttributes* out);
 
-// The attributes that differ from their defaults, with the keys and types of the API.
+// Returns the attributes that differ from their defaults, as a JSON object in the API's format.
 Json WriteServiceFields(const ServiceAttributes& attributes);
 
 }  // namespace muster::model

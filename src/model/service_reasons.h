@@ -10,8 +10,8 @@ inline constexpr char kMemberLeft[] = "the member left";
 inline constexpr char kUnchecked[] = "not checked yet";
 // The reason for a service that is down because it was deregistered.
 inline constexpr char kServiceRemoved[] = "it was removed";
-// The prefixes of the last reason that `muster run` reports. The agent recognizes them, so they
-// must not change. A separate field would be rejected by agents before 0.14.0.
+// The prefixes of the reason that `muster run` reports when its application has exited. The agent
+// matches these texts, so they must not change. Agents before 0.14.0 would reject a separate field.
 inline constexpr char kApplicationFailed[] = "the application failed ";
 inline constexpr char kApplicationStopped[] = "the application stopped ";
 

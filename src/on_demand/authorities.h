@@ -1,7 +1,7 @@
 // Finds the system's bundle of trusted CA certificates.
 //
-// A distribution's libcurl and GnuTLS have its path compiled in. The copies in the release archive
-// run on all distributions, so they must be given the path.
+// A distribution's libcurl and GnuTLS have the bundle's path compiled in. The builds of these
+// libraries in Muster's release archive run on all distributions, so they must be given the path.
 
 #pragma once
 

@@ -20,8 +20,8 @@ namespace muster::member {
 // Start(), pass every node event to OnEvent(), and finally call Close().
 class AddressTracker {
  public:
-  // `rule` is unset if the user has configured a fixed address. `former` has the addresses of the
-  // peers that were known before the restart.
+  // `rule` selects the address to advertise, and is unset if the user has configured a fixed one.
+  // `former` has the addresses of the peers that were known before the restart.
   AddressTracker(std::optional<AddressRule> rule, std::vector<Address> seeds,
                  std::vector<Address> former)
       : rule_(std::move(rule)), peers_(std::move(seeds)), former_(std::move(former)) {}
@@ -29,7 +29,7 @@ class AddressTracker {
   // Returns the address to advertise at startup. It can differ from `configured`, which was chosen
   // without considering the routes to the former peers.
   absl::StatusOr<Address> ChooseFirst(const Address& configured);
-  // `driver` must outlive Close().
+  // Starts watching the host's addresses. `driver` must remain valid until Close() has returned.
   void Start(runtime::Driver* driver);
   void OnEvent(const core::Event& event);
   void Close();

@@ -27,15 +27,15 @@ struct TablePlace {
   friend bool operator==(const TablePlace&, const TablePlace&) = default;
 };
 
-// A [[service]] of the config file, as text.
+// The unvalidated values of one [[service]] table in the config file.
 struct ServiceConfig {
   std::string name;
   std::string port;
   std::string check = "tcp";
   std::string every = "2s";
-  std::vector<std::string> tags = {};  // each K=V
+  std::vector<std::string> tags = {};  // each tag is KEY=VALUE
   std::string failures = {};
-  // The other model::ServiceFields() that are not empty, by key.
+  // The non-empty attributes from model::ServiceFields() that have no field above, by config key.
   std::map<std::string, std::string> attributes = {};
   TablePlace place = {};
 
@@ -65,7 +65,7 @@ struct Config {
   std::string on_isolation;         // --on-isolation report|exit; not given: report
   bool no_batch = false;            // --no-batch
 
-  // The config file has `tag` or [tags], maybe without any tag.
+  // Whether the config file has a `tag` setting or a [tags] table, even an empty one.
   bool has_tags_in_file = false;
 };
 

@@ -50,7 +50,8 @@ class FolderWriter {
 
   // Runs `write` on the worker thread, and records its result. `done` runs later, on the loop.
   void Write(File file, Job write, Done done);
-  // Runs another kind of job, such as a read. `done` receives the result of `work` on the loop.
+  // Runs `work`, such as a read, on the worker thread without recording a write result. `done`
+  // receives the return value on the event loop.
   template <typename Work, typename Take>
   void Run(Work work, Take done, runtime::Worker::Rank rank = runtime::Worker::kNormal) {
     const auto result = std::make_shared<std::optional<decltype(work())>>();
@@ -94,7 +95,7 @@ class FolderWriter {
   struct Saver {
     File file;
     uint64_t until_ms;
-    Done done;  // null once it has been called
+    Done done;  // null after the callback has run
   };
   struct Awaited;
   static runtime::Worker::Rank RankOf(File file);
@@ -113,7 +114,7 @@ class FolderWriter {
   std::shared_ptr<Awaited> awaited_;  // the last job of Await()
   uint64_t flushes_ = 0;
   std::function<void(bool clean)> flushed_;
-  uint64_t patience_ms_ = kPatienceMs;  // of the last Flush()
+  uint64_t patience_ms_ = kPatienceMs;  // the per-job timeout of the last Flush()
   runtime::Timer patience_;
   std::deque<std::shared_ptr<Saver>> savers_;  // oldest first
   runtime::Timer late_saves_{loop_, runtime::Timer::kBackground};
@@ -127,7 +128,8 @@ class KeptFile {
   // The minimum interval between two snapshots of a list, and the delay before a retry.
   static constexpr uint64_t kPauseMs = 5000;
 
-  // `snapshot` runs on the loop, when it is time to write. Its job must own all that it reads.
+  // `snapshot` runs on the event loop when a write is due, and returns the job that writes the
+  // file. The job runs on the worker thread, so it must own all the data that it reads.
   KeptFile(FolderWriter* folder, FolderWriter::File file,
            std::function<FolderWriter::Job()> snapshot);
 
@@ -153,7 +155,7 @@ class KeptFile {
 };
 
 struct SavedLines {
-  std::vector<std::string> lines;  // none if there is no file
+  std::vector<std::string> lines;  // empty if the file does not exist
   int64_t saved_us = 0;            // the file's modification time, in Unix microseconds
 };
 // Reads the non-blank lines of a file. It blocks on disk I/O.

@@ -40,7 +40,7 @@ class HostLines {
   HostLines(std::string path, Source source);
 
   void NoteChange(const HostId& host);
-  // Makes the next save rewrite the entire file, because older releases do not read the log.
+  // Makes the next save rewrite the entire file, because older releases do not read the change log.
   void RequestFullRewrite();
   // Returns the next write job. The caller must run the jobs in the order of their creation.
   FolderWriter::Job NextJob();
@@ -53,8 +53,8 @@ class HostLines {
   const Source source_;
   const std::shared_ptr<Disk> disk_;
   absl::btree_set<HostId> changed_;
-  size_t listed_ = 0;          // the number of hosts in PATH; 0 forces a full rewrite
-  size_t changes_ = 0;         // the number of entries in PATH.changes
+  size_t listed_ = 0;          // the number of hosts in the main file; 0 forces a full rewrite
+  size_t changes_ = 0;         // the number of entries in the change log
   std::vector<HostId> hosts_;  // the hosts that the save in progress writes
   size_t next_ = 0;
 };

@@ -19,11 +19,12 @@ struct TagCondition {
 };
 
 bool IsTagKey(std::string_view key);
-// Only a valid key can be negated, so that a malformed filter selects nothing, not everything.
+// Parses a tag filter. Only a valid tag key can be negated, so that a malformed filter selects
+// nothing instead of everything.
 TagCondition ParseTag(std::string_view text);
 
-// The tags of a registration, sorted. Each text is KEY=VALUE, or KEY for an empty value.
-// CheckService() validates the result.
+// Parses the tags of a service into sorted key-value pairs. Each text is KEY=VALUE, or KEY for an
+// empty value. The caller must validate the result with CheckService().
 std::vector<std::pair<std::string, std::string>> ReadServiceTags(
     const std::vector<std::string>& texts);
 
@@ -38,10 +39,11 @@ enum class Names : uint8_t {
   kAny,       // any name that can appear in the event stream
 };
 
-// Each returns a one-line warning if no valid tag or name can match, and otherwise an empty string.
+// TagWarning() and GlobWarning() return a one-line warning if the filter `text` cannot match any
+// valid tag or name, and otherwise an empty string.
 std::string TagWarning(std::string_view text);
 std::string GlobWarning(Names names, std::string_view text);
-// For filters that take a plain name, without patterns, a port or an id.
+// Like GlobWarning(), but for a filter that takes a plain name, without patterns, a port or an id.
 std::string ExactNameWarning(Names names, std::string_view name);
 
 }  // namespace muster::filters

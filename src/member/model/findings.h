@@ -18,8 +18,8 @@ struct DataFolderState {
 struct Finding {
   std::string name;
   std::string finding;
-  // The suggested fix, which implies a problem. Any lines after the first are the content of a
-  // file.
+  // The suggested fix. If it is not empty, the check has found a problem. Any lines after the first
+  // are the suggested content of a file.
   std::string remedy = {};
   bool is_wrong = false;  // marks a problem even if `remedy` is empty
 };

@@ -19,12 +19,12 @@ namespace muster::model {
 // The status that a member reports about itself for `muster status --all`.
 struct MemberSummary {
   Duration uptime = Duration();
-  std::string not_ready = {};  // why it is not ready, separated by ", "; empty if it is ready
+  std::string not_ready = {};  // the reasons, separated by ", "; empty if the member is ready
   uint32_t health = 0;
-  uint32_t members_up = 0;  // according to its own member list
-  uint32_t services = 0;    // the number of its local services
+  uint32_t members_up = 0;  // how many members the reporting member sees as up
+  uint32_t services = 0;    // the number of services on the reporting member
   uint32_t services_up = 0;
-  uint64_t bytes_out = 0;  // UDP and TCP, since the member started
+  uint64_t bytes_out = 0;  // bytes sent over UDP and TCP since the member started
   uint64_t bytes_in = 0;
 };
 
@@ -44,7 +44,7 @@ class Queries {
 
   struct Listener {
     std::function<void(const HostId& member, core::QueryResult result)> on_result;
-    std::function<void()> on_end;  // after one result for each member
+    std::function<void()> on_end;  // called after on_result has run for every queried member
   };
   // Starts a query (see core::asking::QueryPort::Begin). Releasing the handle cancels the query
   // without calling the listener.

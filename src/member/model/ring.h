@@ -13,7 +13,7 @@ namespace muster::model {
 // The hashes of a member or service instance that can own shard keys. They do not depend on the
 // key, so callers can compute them once for many calls of FindOwners().
 struct OwnerCandidate {
-  // Ignores the "~ID" suffix that distinguishes members with the same name.
+  // Computes the hashes, ignoring the "~ID" suffix that distinguishes members with the same name.
   static OwnerCandidate Of(std::string_view name, std::string_view zone, const Address& address);
 
   uint64_t name = 0, zone = 0, port = 0, address = 0;

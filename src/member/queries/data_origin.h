@@ -21,14 +21,15 @@ namespace muster::member {
 // The owner must forward membership changes, event reports and incoming questions.
 class DataOrigin {
  public:
-  // Handles a question, including any invitation in it, and returns the origin fields of the
-  // response. DataOrigin fills in the other fields.
+  // Handles a peer's request about the origin of this member's data. It returns a response in which
+  // the origin fields are set, and DataOrigin fills in the other fields.
   using Keeper = std::function<OriginAnswer(const HostId& from, const OriginQuestion&)>;
 
   // The three arguments must remain valid for as long as this object is used.
   DataOrigin(Questions* questions, runtime::Driver* driver, const core::events::Port* events);
 
-  // An owner with a journal sets this to persist the origin, which is otherwise kept in memory.
+  // Sets the request handler with which an agent persists the origin of its data. Without a
+  // handler, the origin is kept only in memory.
   void SetKeeper(Keeper keeper) { keeper_ = std::move(keeper); }
   // Call this after the stored data were archived. The member then reports itself as new.
   void BeginAnew() { had_values_ = was_member_ = false; }
@@ -36,7 +37,7 @@ class DataOrigin {
   // Call this when the member list changes, so that the first peer is recorded.
   void OnChange();
   void OnReports(const std::vector<core::EventReport>& reports);
-  // Responds to another member's question. Returns false if it is not an OriginQuestion.
+  // Responds to another member's request. Returns false if the request is not an OriginQuestion.
   bool OnQuestion(const core::AskReport& report);
   void Ask(const std::vector<HostId>& members, const OriginQuestion& question, Duration patience,
            Questions::Done done);
@@ -50,7 +51,7 @@ class DataOrigin {
   Keeper keeper_;
   std::optional<Origin> in_memory_;
   bool was_member_;
-  bool had_values_;  // see OriginAnswer::had_values
+  bool had_values_;  // whether this member had retained values before it had a peer
   HostId first_peer_;
   uint64_t first_peers_epoch_ = 0;
 };

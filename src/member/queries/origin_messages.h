@@ -26,9 +26,9 @@ struct Origin {
 
 // The state of a member's data after the name change. The numbers are part of the wire format.
 enum class OriginStage : uint8_t {
-  kNone = 0,      // it has no data from before a change
-  kPending = 1,   // it has not shared the data under the new name
-  kShared = 2,    // it shares the data with some members, but the rename is not complete
+  kNone = 0,      // the member has no data from before a name change
+  kPending = 1,   // the member has not shared the data under the new name
+  kShared = 2,    // the data is shared with some members, but the rename is not complete
   kRenamed = 3,   // the rename is complete
   kArchived = 4,  // the data is archived, because the member was moved to another cluster
 };
@@ -43,15 +43,16 @@ struct OriginQuestion {
 // The response to an OriginQuestion. All fields describe the responding member.
 struct OriginAnswer {
   OriginStage stage = OriginStage::kNone;
-  HostId origin;              // its Origin::host
-  bool is_same_name = false;  // its origin shares a name with that of the question
-  bool knows_origin = false;  // the Origin::host of the question is one of its former peers
-  bool has_data = false;      // it has at least one retained value
-  bool has_journal = false;   // false in the library
+  HostId origin;              // the Origin::host of the responder's data
+  bool is_same_name = false;  // the responder's and the sender's Origin share a cluster name
+  bool knows_origin = false;  // the sender's Origin::host is a former peer of the responder
+  bool has_data = false;      // the responder has at least one retained value
+  bool has_journal = false;   // the responder stores events on disk; false in the library
   // The first peer that the responder connected to under the current cluster name. Zero if there is
   // none, or if the responder or that peer has restarted since.
   HostId first_peer;
-  // Whether it had retained values before it reached `first_peer`, except those set while joining.
+  // Whether the responder had retained values before it connected to `first_peer`. Values that were
+  // set while it was joining do not count.
   bool had_values = false;
 };
 

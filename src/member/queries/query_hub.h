@@ -35,8 +35,8 @@ class QueryHub : public model::Queries {
     // Runs a function that may use `port`; see runtime::Driver::Command.
     std::function<absl::Status(const std::function<void()>& command)> run;
     std::function<model::MemberSummary()> summary;
-    // These are offered each query in order, before the callers of Serve(). They must live until
-    // Close().
+    // The permanent responders. Each query is offered to them in order, before any responder that
+    // was registered with Serve(). They must live until Close().
     std::vector<QueryTaker*> takers = {};
   };
   explicit QueryHub(Options options);
@@ -64,12 +64,12 @@ class QueryHub : public model::Queries {
   Stats stats() const override;
 
  private:
-  // A caller of Serve().
+  // A query responder that was registered with Serve().
   struct Program {
     NameFilter name;
     std::function<void(const Incoming&)> take;
     size_t open = 0;
-    uint64_t last_turn = 0;  // when it last got a query
+    uint64_t last_turn = 0;  // the value of `turns_` when this responder last received a query
   };
   // An incoming query that has no response yet. Exactly one field is set.
   struct Pending {
@@ -89,7 +89,7 @@ class QueryHub : public model::Queries {
   void EndProgram(const std::shared_ptr<Program>& program);
   // Returns a copy of the ids, because responding to a query can modify `pending_`.
   std::vector<uint64_t> PendingIds() const;
-  // Returns false if the query was not pending.
+  // Removes an incoming query from `pending_`. Returns false if the query was not pending.
   bool Remove(uint64_t id);
   void Finish(uint64_t id, core::QueryResult result);
   void Send(uint64_t id, core::QueryResult result);

@@ -24,7 +24,7 @@ namespace muster::member {
 // the event loop's thread, pass the node's reports to OnReport(), and call Close() at shutdown.
 class Questions {
  public:
-  // Runs a function that may use the port; see runtime::Driver::Command.
+  // Runs a function that may use the core::asking::Port; see runtime::Driver::Command.
   using Run = std::function<absl::Status(const std::function<void()>& command)>;
   // Sends the request to the desired members through `port`, and returns the request's number.
   using Send = std::function<absl::StatusOr<uint64_t>(core::asking::Port& port)>;
@@ -32,7 +32,7 @@ class Questions {
     HostId from;
     std::string text;
     TimePoint at;
-    int64_t unix_us = 0;  // the wall clock at that time
+    int64_t unix_us = 0;  // the wall-clock time at which the response arrived
   };
   struct Answers {
     absl::Status status;  // an error means that the request was not sent
@@ -41,7 +41,7 @@ class Questions {
   };
   using Done = std::function<void(const Answers&)>;
 
-  // `port` comes from core::asking::MakeGuest().
+  // `port` is the node's interface for internal requests, from core::asking::MakeGuest().
   Questions(uv_loop_t* loop, core::asking::Port* port, Run run);
 
   // Sends a request. `done` receives all responses later on the loop, never inside this call.
@@ -65,7 +65,7 @@ class Questions {
   const Run run_;
   // Declared before `rounds_`, whose callbacks can post while they are destroyed.
   runtime::PostQueue posts_;
-  LookupMap<uint64_t, Round> rounds_;  // by the number of the question
+  LookupMap<uint64_t, Round> rounds_;  // the requests in progress, by request number
 };
 
 }  // namespace muster::member

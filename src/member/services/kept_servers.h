@@ -48,9 +48,9 @@ class KeptServers {
     std::function<bool()> is_synced;
     // Whether a membership change is still being applied, so that more instances may be lost soon.
     std::function<bool()> is_changing;
-    // Called after a review of the tracked instances has changed kept().
+    // Called after a pass over the tracked instances has changed the fallback list, kept().
     std::function<void()> changed;
-    // Called immediately for each instance that enters or leaves kept().
+    // Called immediately for each instance that enters or leaves the fallback list, kept().
     std::function<void(const model::KeptServer&, bool is_listed)> listed;
   };
   KeptServers(uv_loop_t* loop, Hooks hooks);
@@ -63,12 +63,13 @@ class KeptServers {
   // Schedules a check of which instances of `member` to keep as fallbacks. Call it when that
   // member's state may have changed.
   void Look(const HostId& member);
-  // Schedules a review if one is needed. Call it when an instance of this service has changed.
+  // Schedules a check of which instances to keep as fallbacks, if the result may have changed. Call
+  // it when an instance of the service `name` has changed.
   void LookAtService(const std::string& name);
 
   std::vector<model::KeptServer> kept() const;
-  // Returns the member's instances to save for a restart: the listed ones, and the superseded ones,
-  // which are marked with the status kDown.
+  // Returns the instances of `member` to save for a restart: the current fallbacks, and those that
+  // another instance has replaced, which are marked with the status kDown.
   std::vector<model::KeptServer> SavedOf(const HostId& member) const;
   uint64_t version() const { return version_; }
 
@@ -79,7 +80,7 @@ class KeptServers {
   using Key = std::pair<HostId, model::ServiceKey>;
   struct Lost {
     model::KeptServer server;
-    TimePoint listed_at;  // when the instance was last listed
+    TimePoint listed_at;  // when the instance was last in the fallback list
     TimePoint ask_at;
     bool is_former = false;
     bool is_listed = true;
@@ -88,18 +89,18 @@ class KeptServers {
   };
   static Key KeyOf(const model::ServiceInstance& server) { return {server.member, server.key()}; }
 
-  // Returns whether the instance was listed before the call.
+  // Adds the instance to the fallback list or removes it, and returns whether it was listed before.
   bool SetListed(Lost* lost, bool is_listed);
   void ReviewIn(Duration delay);
   void Review();
   // Whether the service has lost at least as many instances as are still up.
   bool IsDoubtful(const std::string& name) const;
-  // Whether this is the only missing instance of its service, and another one has taken over.
+  // Whether `lost` is the only missing instance of its service, and another one has taken over.
   bool IsSuperseded(TimePoint now, const Lost& lost);
   void BeginReview(TimePoint now);
   void Judge(TimePoint now, const Key& key);
   void Wake(const Key& key);
-  // Stops tracking the instance, and returns whether it was listed.
+  // Stops tracking the instance, and returns whether it was in the fallback list.
   bool Erase(const Key& key);
   void AskNext(runtime::PortProbe* probe);
   void TakeAnswers();
@@ -109,14 +110,15 @@ class KeptServers {
   runtime::Timer timer_;
   runtime::PostQueue posts_;
   std::map<Key, Lost> lost_;
-  // Lost instances of services that still have a majority of instances up. Reviews skip them.
+  // Instances of failed members that are not needed as fallbacks, because most instances of their
+  // service are still up. Review() skips them.
   std::map<Key, Lost> resting_;
   std::deque<std::pair<TimePoint, Key>> rest_ends_;
   struct Count {
     size_t all = 0, resting = 0;
   };
-  std::map<std::string, Count> counts_;  // by service
-  // The position at which a long review resumes in a later loop iteration.
+  std::map<std::string, Count> counts_;  // the number of tracked instances, by service name
+  // The key in `lost_` at which an unfinished Review() resumes in a later loop iteration.
   std::optional<Key> reviewed_until_;
   TimePoint next_review_;
   // The current round of probes. Its results are applied together, so that clients see one change.

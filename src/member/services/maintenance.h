@@ -32,7 +32,8 @@ class Maintenance {
   // Call this when the config file takes over a service. It ends the maintenance unless an operator
   // began it, and returns true if it did so.
   bool EndUnlessByOperator(const model::ServiceKey& key);
-  // Drains all services, or ends that if `reason` is unset. Per-service entries are not affected.
+  // Drains all local services, or ends the host-wide maintenance if `reason` is unset. Services
+  // that were drained individually are not affected.
   absl::Status SetForAll(const std::optional<std::string>& reason);
 
   const State& state() const { return state_; }

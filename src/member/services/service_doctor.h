@@ -12,8 +12,8 @@ namespace muster::member {
 
 // A local service that is down, as `muster doctor` reports it.
 struct DownService {
-  std::string name;    // with its port
-  std::string reason;  // as other members see it; can be empty
+  std::string name;    // the service's name and port
+  std::string reason;  // the reason that other members see; can be empty
   Error cause;         // details that are not published to other members; can be empty
 };
 
@@ -28,7 +28,8 @@ model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, s
 // `member` supports only the protocol level `level`.
 model::Finding UnseenAddressesRow(const std::string& member, wire::Level level);
 
-// A note that `member` is too old for weights, so this host publishes none.
+// Returns a `muster doctor` note that this host publishes no load balancing weights, because
+// `member` runs a release that does not support weights.
 model::Finding HiddenWeightsRow(const std::string& member);
 
 }  // namespace muster::member

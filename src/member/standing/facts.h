@@ -16,7 +16,7 @@ namespace muster::standing {
 // Unjoined hosts: a summary of the recent datastore records of hosts that are not in the member
 // list. It lets a member distinguish being alone from being unable to reach its cluster.
 struct Sightings {
-  bool is_first_look = false;  // the first read has neither succeeded nor failed yet
+  bool is_first_look = false;  // the first datastore read has neither succeeded nor failed yet
   bool is_unread = false;      // the datastore server has not been read since startup
   bool is_unwritten = false;   // the server has not accepted this host's record since startup
   Error error = {};            // why the server could not be read or written
@@ -28,22 +28,24 @@ struct Sightings {
   size_t failing = 0;                    // readable records with any other join failure
   bool was_one_refreshed = false;        // a readable record was renewed after `since`
   TimePoint since = TimePoint::Never();  // when records of unjoined hosts were first seen
-  bool were_at_start = false;            // the first read already found such records
+  bool were_at_start = false;            // the first datastore read already found unjoined hosts
 
   size_t count() const { return readable + unreadable + keyless; }
 };
 
 // The stages that the member has reached since it started. A flag is never cleared.
 struct Milestones {
-  bool was_ready = false;     // its State has allowed it to be ready
-  bool was_complete = false;  // its State has been kSynced or kAlone
+  bool was_ready = false;     // the member has been in a State that allows readiness
+  bool was_complete = false;  // the member has been in State::kSynced or State::kAlone
 };
 
 // The consequences of a change of the `cluster` setting. Each text is a sentence, or empty.
 struct ClusterChange {
-  core::Doubt lost_name;  // the setting has vanished, and no peer has been reached since
-  core::Doubt archived;   // stored data were archived, and only the operator knows if that is right
-  std::string note;       // informational; it does not fail the self-check
+  // Set if the `cluster` setting was removed, and no peer has been reached since.
+  core::Doubt lost_name;
+  // Set if the old cluster's data were archived, and the operator should review that decision.
+  core::Doubt archived;
+  std::string note;  // informational; it does not fail the self-check
 };
 
 // The inputs that only Judge() needs. They are separate from Facts, because collecting them scans
@@ -53,7 +55,7 @@ struct Details {
   std::string disagreement;    // names the peers whose member list differs persistently
   std::string failure;         // describes the only failed peer, if no other peer is alive
   size_t not_back = 0;         // members known before the restart that have not reconnected
-  bool is_first_host = false;  // `join` names only this member, and it knows no other
+  bool is_first_host = false;  // the `join` setting names only this member, which knows no peer
   ClusterChange cluster_change = {};
 };
 
@@ -70,24 +72,25 @@ struct Facts {
   core::OwnState own;
   bool is_away = false;
   uint32_t notes = 0;        // bits of wire::Note
-  size_t up = 1;             // members that users see as up, including this one
-  bool has_company = false;  // another member is up, whether users see it or not
+  size_t up = 1;             // members reported as alive or suspect, including this one
+  bool has_company = false;  // another member is up, even if not yet reported to users
   core::Doubt address_fault;
   // The host has never had its advertised address, which is normal behind a NAT.
   bool never_had_address = false;
-  std::string address_remedy;  // set if its own settings keep peers from reaching it
-  core::Doubt silence;         // set if it is isolated, or most members failed together
+  std::string address_remedy;  // a suggested fix if this member's settings make it unreachable
+  core::Doubt silence;         // a warning if this member is isolated, or most members failed
 
   core::JoinState join = core::JoinState::kAlone;
-  bool was_member = false;  // it had peers before the restart
-  bool dials_seeds = true;  // false: it is joining only through a datastore or a saved address
+  bool was_member = false;  // this member had peers before it restarted
+  bool dials_seeds = true;  // false if the member joins only through a datastore or saved address
   Error join_error;
   Error key_refusal;      // an encryption key mismatch with an expected peer
   Error command_refusal;  // why a peer rejected the last join command
   Sightings rows;
   Milestones milestones;
 
-  // The latest evidence that each list is synchronized. It is unset if the member has no such list.
+  // The latest confirmation from a peer that the services, or the events, are synchronized. A field
+  // is unset if the member does not have that list.
   std::optional<core::Proof> services;
   std::optional<core::Proof> events;
 
@@ -98,13 +101,13 @@ struct Facts {
   }
   // Returns how long a self-check may go without confirmation from a peer before it fails.
   Duration patience() const;
-  // Whether a confirmation has been expected for patience(), and the last one, at the time
-  // `evidence`, is at least that old.
+  // Whether this member has waited at least patience() for a peer to confirm that a list is
+  // synchronized. `evidence` is the time of the last confirmation.
   bool IsOverdue(TimePoint evidence) const;
 };
 
-// These fill in the fields that the node knows, and the caller adds the rest. In a healthy cluster,
-// FactsOf() neither allocates nor scans a table.
+// FactsOf() and DetailsOf() fill in the fields that `node` knows, and the caller adds the rest. In
+// a healthy cluster, FactsOf() neither allocates nor scans a table.
 Facts FactsOf(const core::Node& node, TimePoint now);
 Details DetailsOf(const core::Node& node, TimePoint now);
 

@@ -4,7 +4,8 @@
 #include "src/member/standing/facts.h"
 #include "src/member/standing/state.h"
 
-// The warnings on the lists that users read. An empty Doubt means that there is no warning.
+// These functions return warnings that the list of members, services or retained values may be
+// stale. An empty core::Doubt means that there is no warning.
 
 namespace muster::standing {
 
@@ -14,13 +15,14 @@ core::Doubt ListDoubt(const Facts& facts, List list);
 core::Doubt GeneralDoubt(const Facts& facts);
 
 // ---- Warnings that are also reported as failed self-checks ----
-// Returns the warning that describes the result of ObstacleOf().
+// Returns a warning if this member cannot join hosts that may belong to its cluster, for example
+// because their encryption keys differ. See ObstacleOf().
 core::Doubt Exclusion(const Facts& facts);
 // Returns a warning if another host's datastore record has the address that `self` advertises.
 core::Doubt SharedAddress(const char* self, const Address& advertised, const Sightings& rows);
-// Returns a warning if IsUnconfirmed() is true.
+// Returns a warning if no peer has recently confirmed that `list` is synchronized.
 core::Doubt LackOfEvidence(const Facts& facts, List list);
-// Returns a warning if IsSyncAbandoned() is true.
+// Returns a warning if the peers stopped before this member had fetched their retained values.
 core::Doubt AbandonedSync(const Facts& facts);
 
 }  // namespace muster::standing

@@ -33,7 +33,7 @@ enum class Rank : uint8_t {
   kStoredData,
 };
 
-// Whether a member with such a problem cannot know the state of other members.
+// Whether a problem of this rank prevents a member from knowing the state of other members.
 constexpr bool Separates(Rank rank) { return rank <= Rank::kPartitioned; }
 
 // Returns for each problem whether it is a symptom of another one. Of two problems with the same
@@ -47,17 +47,18 @@ struct Finding {
   std::string label;  // a few words that never change, such as "isolated"
   std::string text;
   std::string remedy;
-  // If false, the finding is not listed as a fault. That applies to conditions such as probation,
-  // link notes and a differing peer, for which the API has separate fields.
+  // If false, the finding is not listed as a fault, because the API reports it in a separate field.
+  // Examples are probation (flap damping), partial reachability and a peer whose member list
+  // differs.
   bool is_fault = true;
-  bool is_symptom = false;     // an earlier finding explains it
+  bool is_symptom = false;     // this problem is caused by an earlier finding in the list
   bool concerns_lists = true;  // if false, the fault does not affect PeerAgreement
 };
 
 // Whether the peers have the same member list as this member.
 enum class PeerAgreement : uint8_t {
-  kNone,        // its lists are incomplete or have a fault, or a peer has differed for long
-  kConverging,  // a peer differs at this moment, which is normal just after a change
+  kNone,        // the local lists are incomplete or faulty, or a peer's list differs persistently
+  kConverging,  // a peer's list currently differs, which is normal just after a change
   kFull,
 };
 
@@ -68,7 +69,9 @@ struct Standing {
   // because the last surviving host of a cluster would then receive no traffic.
   std::vector<std::string> not_ready;
   std::vector<Finding> findings;  // sorted by rank
-  std::string remark;             // why it is alone, or that most members have failed; can be empty
+  // An optional note that explains why the member is alone, or reports that most members have
+  // failed.
+  std::string remark;
 
   bool is_ready() const { return not_ready.empty(); }
   bool is_ok() const { return is_ready() && findings.empty(); }

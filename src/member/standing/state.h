@@ -14,10 +14,10 @@ enum class List : uint8_t { kMembers, kServices, kValues };
 
 // The states are ordered from worst to best. A list is in the first state whose condition holds.
 enum class State : uint8_t {
-  kLockedOut,  // no peer yet, and an expected host has another key
+  kLockedOut,  // the member has no peer yet, and an expected peer uses another encryption key
   kJoining,    // the first join through the `join` setting has not succeeded
-  kSearching,  // no peer yet, and it is too early to conclude anything
-  kSyncing,    // it is fetching the list from a live peer
+  kSearching,  // the member has no peer yet, but it is too early to conclude that it is alone
+  kSyncing,    // the member is fetching the list from a live peer
   kDegraded,   // there is evidence that the list may be wrong
   kSynced,
   kAlone,
@@ -39,7 +39,7 @@ inline constexpr Duration kHoldMax = Duration::Seconds(2);
 // The longest time that a new member stays unready in each of kSearching and kSyncing.
 inline constexpr Duration kFirstSyncMax = Duration::Seconds(60);
 
-// The API shows these names.
+// Returns the name that the API uses for `state`, such as "locked_out".
 const char* StateName(State state);
 State StateOf(const Facts& facts, List list);
 // Returns the worst state among the three lists.
@@ -47,9 +47,9 @@ State StateOf(const Facts& facts);
 
 // ---- The reasons for kDegraded ----
 Obstacle ObstacleOf(const Facts& facts);
-// No peer has confirmed the list for Facts::patience().
+// Whether Facts::patience() has passed without a peer confirming that `list` is synchronized.
 bool IsUnconfirmed(const Facts& facts, List list);
-// All peers have stopped before this member had fetched their retained values.
+// Whether the peers stopped before this member had fetched their retained values.
 bool IsSyncAbandoned(const Facts& facts);
 
 // ---- Decisions based on the state ----
@@ -59,7 +59,8 @@ bool IsWhole(const Facts& facts, List list);
 bool IsOnItsWay(const Facts& facts, List list);
 // Whether a new member is not ready yet, because it is still searching for peers or synchronizing.
 bool AwaitsFirstSync(const Facts& facts);
-// Whether each list was fetched from a peer, or there is no peer to fetch it from.
+// Whether the members, services and retained values were all fetched from a peer, or there is no
+// peer to fetch from.
 bool HasAllLists(const Facts& facts);
 // Whether the member has waited long enough for a peer. A library member without `join` is then
 // ready.

@@ -6,15 +6,16 @@
 
 namespace muster::store {
 
-// The only code that reads the error replies of Redis.
+// All parsing of Redis error replies is done by the functions in this file.
 
-// Converts an error reply of Redis 3 to 8, also from within a script. The texts are printable, and
-// quote at most 200 bytes of the reply, with "***" in place of `secret`. `user` is for remedies;
-// empty if it is not known. kNotFound means that the server does not have the script of an EVALSHA.
+// Converts an error reply of Redis 3 to 8, including one from a script, into an Error. The message
+// is printable, and quotes at most 200 bytes of the reply, with "***" in place of `secret`. `user`,
+// if known, appears in the suggested fix. kNotFound means that the server does not have the script
+// of an EVALSHA.
 Error RedisError(std::string_view reply, std::string_view secret, std::string_view user = "");
 
-// The same for an error reply to AUTH. It quotes only words that Redis uses in errors, because a
-// server may repeat the password in its reply.
+// Converts an error reply to AUTH into an Error. The message quotes only words that Redis uses in
+// errors, because a server may repeat the password in its reply.
 Error RedisAuthError(std::string_view reply);
 
 // Whether an error reply says that the keys of a command are in a slot that is migrating.

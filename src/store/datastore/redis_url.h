@@ -16,7 +16,7 @@ struct RedisHost {
   std::string name;  // a host name, or an IP without brackets
   uint16_t port = 0;
 
-  // Parses host[:port] or [ipv6][:port]. Errors are those of BackEnd::parse.
+  // Parses host[:port] or [ipv6][:port]. Errors never quote `text`, which may contain a password.
   static absl::StatusOr<RedisHost> Parse(std::string_view text, uint16_t default_port);
   std::string Shown() const;
 
@@ -38,19 +38,20 @@ struct RedisLogin {
 //   redis[s]://[user[:password]@]host[:port][,host[:port]...][/db][?parameters]
 //   redis[s]+sentinel://[user[:password]@]host[:port][,host[:port]...]/master[/db][?parameters]
 struct RedisUrl {
-  static constexpr size_t kSentinelsMax = 16;  // also the limit for cluster nodes
+  static constexpr size_t kSentinelsMax = 16;  // the most sentinels or cluster nodes in a URL
 
   std::vector<RedisHost> hosts;  // the server, nodes of a Redis Cluster, or the sentinels
   std::string master;            // the master's name in Sentinel; empty without sentinels
   RedisLogin login;
   RedisLogin sentinel_login;
   int database = 0;
-  bool has_tls = false;  // for the server and the sentinels
+  bool has_tls = false;  // whether connections to the server and the sentinels use TLS
   TlsSettings tls;
 
-  // Whether `text` starts with one of the four schemes.
+  // Whether `text` starts with redis[s]:// or redis[s]+sentinel://.
   static bool Claims(std::string_view text);
-  // Errors are those of BackEnd::parse. `resolve` makes the paths of files absolute.
+  // Parses a Redis URL. Errors never quote the URL, which may contain a password. `resolve` makes
+  // file paths absolute.
   static absl::StatusOr<RedisUrl> Parse(std::string_view text,
                                         const PathResolver& resolve = nullptr);
 

@@ -16,7 +16,7 @@ struct TlsSettings {
   std::string mode;          // sslmode: "verify-full" (also if empty), "verify-ca" or "require"
   std::string authorities;   // sslrootcert; empty or "system" selects the system's CAs
   std::string certificate;   // sslcert; empty without a client certificate
-  std::string key;           // sslkey; empty: the file of `certificate` has the key too
+  std::string key;           // sslkey; if empty, the private key is in the certificate file
   std::string key_password;  // sslpassword
 
   bool checks_name() const { return mode.empty() || mode == "verify-full"; }
@@ -38,7 +38,7 @@ class TlsSession {
   virtual ~TlsSession() = default;
 
   virtual absl::Status Send(std::string_view bytes, TimePoint until) = 0;
-  // Returns at least one byte.
+  // Waits for data until the deadline `until`. On success, returns at least one decrypted byte.
   virtual absl::StatusOr<std::string> Receive(TimePoint until) = 0;
 };
 

@@ -17,18 +17,19 @@ class PendingFile {
  public:
   static constexpr char kSuffix[] = "-pending";
 
-  // Ties this file to a state of the journal. The file continues the journal without a gap only if
-  // the journal's last batch has one of these two stamps. The batch after those two contains all
-  // the remaining entries of the file.
+  // Ties the pending file to a state of the journal by two stamps (unique batch ids). The file
+  // continues the journal without a gap only if the journal's last batch is `previous` or
+  // `delayed`. The batch after `delayed` contains all the remaining entries of the file.
   struct Link {
-    uint64_t previous = 0;  // the last batch that was written; 0 if the journal is new
-    uint64_t delayed = 0;   // the batch that is being written
+    uint64_t previous = 0;  // the id of the last batch that was written; 0 if the journal is new
+    uint64_t delayed = 0;   // the id of the batch that is being written
   };
 
   explicit PendingFile(const std::string& folder) : path_(folder + "/events.db" + kSuffix) {}
 
-  // Both write the entries and the senders of the batch. Append() fails if the file already has
-  // `bytes_max` bytes. After an error, the file can end in a partial batch, so do not append to it.
+  // Replace() and Append() write the entries and the senders of `batch`. Append() fails if the file
+  // already has `bytes_max` bytes. After an error, the file can end in a partial batch, so do not
+  // append to it.
   absl::Status Replace(const JournalBatch& batch, const Link& link, const JournalTime& now) const;
   absl::Status Append(const JournalBatch& batch, const Link& link, const JournalTime& now,
                       size_t bytes_max) const;
