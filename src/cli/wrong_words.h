@@ -10,9 +10,9 @@
 
 namespace muster::cli {
 
-// Produces command hints for arguments that the parser has rejected. If they use the syntax of
-// Serf, Consul, systemctl, kubectl or docker, returns a failure that suggests the equivalent Muster
-// command line, or the command's help if `accepts` rejects that line. It never runs a command.
+// Suggests a correction for a command line that the parser has rejected. If `args` uses the syntax
+// of Serf, Consul, systemctl, kubectl or docker, returns a failure that suggests the equivalent
+// Muster command line, or the command's help if `accepts` rejects that line. No command is run.
 std::optional<Failure> CorrectWrongWords(
     const std::vector<std::string>& args, const std::vector<CommandDef>& commands,
     const std::vector<OptionDef>& globals,

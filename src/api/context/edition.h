@@ -14,7 +14,7 @@ namespace muster::api {
 // share it, so it is built and stored only once. It is built incrementally, and callers must call
 // Step until that returns true before they use the result.
 struct Edition {
-  // Does a small part of the remaining work. Returns true if the response is complete.
+  // Builds a small part of the response. Returns true if the response is complete.
   bool Step();
   // Stores the finished response. If its status is 200, `tag` becomes its weak ETag.
   void Finish(Reply answer, uint64_t tag);
@@ -23,12 +23,16 @@ struct Edition {
   // Returns the response, with status 304 if the client already has it.
   Reply ReplyTo(const Request& request) const;
 
-  uint64_t version = 0;                // the version of the member or service list
-  std::function<bool(Edition&)> work;  // returns true after its last step; then set to null
+  uint64_t version = 0;  // the version of the member or service list
+  // The function that Step calls to build the response. It returns true after its last step, and is
+  // then set to null.
+  std::function<bool(Edition&)> work;
   // The following fields are valid only when the response is complete.
   Reply reply;
-  absl::Cord items;   // the JSON items of a list, separated by commas
-  uint64_t news = 0;  // a content digest without measurements; a change wakes blocking reads
+  absl::Cord items;  // the JSON items of a list, separated by commas
+  // A digest of the content, excluding measured values such as round-trip times. Blocking reads
+  // wake up when the digest changes.
+  uint64_t news = 0;
 };
 
 // A response builder for one path and query string. It remembers its last response (Edition), so
@@ -36,9 +40,9 @@ struct Edition {
 class Editor {
  public:
   virtual ~Editor() = default;
-  // Returns a snapshot of the current state, or the previous one if that is still valid. The result
-  // may outlive this object. If `reader` is null, it may omit changes that leave the version as it
-  // is.
+  // Returns a response for the current state, reusing the previous response if it is still valid.
+  // The result may outlive this object. `reader` is null for a background rebuild, which may omit
+  // changes that do not increase the list's version.
   virtual std::shared_ptr<Edition> Current(const Request* reader) = 0;
   // Returns the approximate size of the data that is cached for the next response.
   virtual size_t bytes() const = 0;

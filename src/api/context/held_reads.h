@@ -15,7 +15,8 @@ namespace muster::api {
 // this object, and the owner must call End before destroying it.
 class HeldReads {
  public:
-  // The polling interval. Polling is necessary because no event reports the end of synchronization.
+  // How often to check whether a list has been synchronized. Polling is necessary because no event
+  // reports the end of synchronization.
   static constexpr Duration kLookEvery = Duration::Millis(5);
 
   HeldReads(const Backend* backend, Timers* timers) : backend_(*backend), timers_(*timers) {}

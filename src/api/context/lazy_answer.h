@@ -16,15 +16,15 @@ class LazyAnswer : public ByteSource {
  public:
   using List = std::list<LazyAnswer*>;
 
-  // Adds this response to `open` until its last byte is read or it is destroyed. `open` must
-  // outlive this object.
+  // Adds this response to `open`, the list of responses in progress, until its last byte is read or
+  // it is destroyed. `open` must outlive this object.
   LazyAnswer(List* open, std::weak_ptr<Exchange> exchange);
   ~LazyAnswer() override { Unlist(); }
   LazyAnswer(const LazyAnswer&) = delete;
   LazyAnswer& operator=(const LazyAnswer&) = delete;
 
   // Sends a space as a keepalive if the client is waiting for data. Overrides of Beat and End must
-  // not modify the `open` list.
+  // not modify the list of responses in progress (`open_`).
   virtual void Beat();
   // Ends the response early, because the server is stopping.
   virtual void End() = 0;
@@ -41,11 +41,11 @@ class LazyAnswer : public ByteSource {
   void Wake();
   // Returns null if the client has disconnected.
   std::shared_ptr<Exchange> exchange() const { return exchange_.lock(); }
-  // Removes this response from the `open` list.
+  // Removes this response from the list of responses in progress (`open_`).
   void Unlist();
 
  private:
-  List* open_;  // null after Unlist
+  List* open_;  // the list of responses in progress; null after Unlist
   List::iterator position_;
   std::weak_ptr<Exchange> exchange_;
   std::string piece_;

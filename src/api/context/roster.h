@@ -27,13 +27,13 @@ class Roster {
   // `backend` must remain valid until the last call to Step.
   explicit Roster(const Backend& backend) : backend_(backend), walk_(backend) {}
 
-  // Does a small part of the remaining work. Returns true if the blocks are complete.
+  // Builds a small part of the member snapshot. Returns true once blocks() is complete.
   bool Step();
   const std::vector<Block>& blocks() const { return blocks_; }
 
  private:
   const Backend& backend_;
-  std::optional<MemberWalk> walk_;  // reset when the blocks are complete
+  std::optional<MemberWalk> walk_;  // iterates over the members; reset when `blocks_` is complete
   std::vector<Block> blocks_;
   bool is_block_full_ = true;
 };
@@ -47,8 +47,8 @@ class Rosters {
 
   // Which data must be current for the cached snapshot to be reused.
   enum class Need : uint8_t {
-    kVersion,  // unversioned data, such as a member's health, may be kRoundTripsFor old
-    kAll,      // unversioned data must be current, too
+    kVersion,  // the list version; other data, such as health, may be kRoundTripsFor old
+    kAll,      // also data that does not affect the list version, such as health
     kAllButRoundTrips
   };
 

@@ -33,7 +33,8 @@ class Topic {
 
  private:
   friend class Topics;
-  // A client that is more than this many versions behind gets a response even if nothing changed.
+  // The maximum number of list versions in `same_at_`. A blocking read from an older version
+  // returns even if the content has not changed.
   static constexpr size_t kVersionsMax = 1024;
 
   bool WasTheSameAt(uint64_t version) const;
@@ -48,12 +49,12 @@ class Topic {
   bool is_looking_ = false;
 };
 
-// The response cache for member and service lists. After a change, the owner must call LookAtAll.
-// That builds one response for each entry (Topic) that has blocking reads, and wakes these only if
-// the content has changed.
+// The response cache for member and service lists. After either list changes, the owner must call
+// LookAtAll, which rebuilds each entry (Topic) that has blocking reads, and wakes those reads only
+// if the content has changed.
 class Topics {
  public:
-  // Entries that no request is using stay cached, up to these limits.
+  // Cache entries that no request is using are retained up to this total size and idle time.
   static constexpr size_t kIdleBytesMax = size_t{32} << 20;
   static constexpr Duration kIdleFor = Duration::Seconds(60);
 
@@ -71,8 +72,9 @@ class Topics {
   void Publish(Topic& topic, const std::shared_ptr<Edition>& edition);
   // Rebuilds the response in the background if it is outdated and blocking reads are waiting.
   void Look(const std::shared_ptr<Topic>& topic);
-  // Calls Look for all entries in use. A new warning also wakes all blocking reads of services; if
-  // `is_heartbeat` is true, so does an unchanged warning.
+  // Refreshes all cache entries in use (see Look). If the service list has a new warning that it
+  // may be stale, also wakes all blocking reads of services. If `is_heartbeat` is true, an
+  // unchanged warning wakes those reads too.
   void LookAtAll(bool is_heartbeat);
   void Clear();
   size_t size() const { return topics_.size(); }
@@ -88,7 +90,7 @@ class Topics {
   Slices* slices_;
   Waiters* waiters_;
   std::map<std::string, std::shared_ptr<Topic>> topics_;
-  std::string warning_;  // the service list's warning at the last LookAtAll
+  std::string warning_;  // why the service list was possibly stale at the last LookAtAll, or empty
   Timers::Id cleaning_ = 0;
 };
 

@@ -12,7 +12,8 @@
 namespace muster::api {
 
 // Returns whether the request is long-lived, which means that the client controls its duration: an
-// event stream, a held service, a query, the stream of queries, or a request with `wait`.
+// event stream, a service registration that lasts as long as its connection (`hold`), a query, the
+// stream of incoming queries, or a request with `wait`.
 bool IsLong(const Request& request);
 
 // Returns the number of open long-lived requests at which new ones from this caller are rejected.
@@ -28,13 +29,14 @@ class LongPlaces {
                       std::function<bool(const Request&)> would_wait = nullptr)
       : limits_(limits), would_wait_(std::move(would_wait)) {}
 
-  // Returns whether this normally short request should wait for its list to be synchronized.
-  // Waiting needs a slot; if none is free, the request is served immediately.
+  // Returns whether this normally short request should wait until the member or service list is
+  // synchronized. Waiting needs a long-lived request slot; if none is free, the request is served
+  // immediately.
   bool WouldWait(const Request& request) const { return would_wait_ && would_wait_(request); }
-  // Acquires a slot. Returns false if none is available to this caller.
+  // Acquires a slot for a long-lived request. Returns false if none is available to `caller`.
   bool Take(Caller caller);
   void Release() { --taken_; }
-  // Take can call `drop` to free the slot of this client, instead of failing.
+  // Marks `client` as evictable: if no slot is free, Take may call `drop` to disconnect it.
   void AddDroppable(const void* client, std::function<void()> drop) {
     droppable_[client] = std::move(drop);
   }

@@ -46,13 +46,13 @@ class WriteQueue {
   const Limits* limits_;
   runtime::Handle<uv_idle_t> next_turn_;
   std::list<StreamWriter*> ready_;
-  std::list<StreamWriter*> resting_;  // writers with data that must wait for the next round
+  std::list<StreamWriter*> resting_;  // writers whose data must wait for the next batch (round)
   std::list<StreamWriter*> others_;
   uint64_t round_ = 1;
-  int64_t written_ = 0;    // the number of streams that have written in this round
-  uint64_t began_ms_ = 0;  // the loop time of the first write in this round
+  int64_t written_ = 0;    // the number of streams that have written in the current batch (round)
+  uint64_t began_ms_ = 0;  // the event loop's time at the first write of the current batch
   runtime::Timer round_end_;
-  std::vector<char> buffer_;  // empty until the first stream
+  std::vector<char> buffer_;  // shared by all writers; empty until the first write
   size_t writes_ = 0;
 };
 
@@ -96,13 +96,14 @@ class StreamWriter {
   WriteQueue* queue_;
   std::list<StreamWriter*>* list_;  // the list in `queue_` that contains this writer
   std::list<StreamWriter*>::iterator position_;
-  uint64_t round_ = 0;  // the last round in which this writer sent all pending data
+  // The last batch (WriteQueue::round_) in which this writer sent all its data.
+  uint64_t round_ = 0;
   const Socket socket_;
   std::shared_ptr<ByteSource> source_;
   std::function<void(bool)> ended_;  // null after the stream has ended
   std::string unsent_;               // the part of a chunk that the socket did not accept
   runtime::Handle<uv_poll_t> poll_;
-  runtime::Timer stall_;     // runs while the socket is full
+  runtime::Timer stall_;     // the idle timeout; runs while the socket's send buffer is full
   bool is_drained_ = false;  // the last read has emptied the source
   bool is_finishing_ = false;
 };

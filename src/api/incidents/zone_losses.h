@@ -12,7 +12,8 @@
 
 namespace muster::api {
 
-// A computation that must not block the event loop. Call it until it returns a value.
+// An incremental computation. Each call does little work, so that it does not block the event loop.
+// Call the function repeatedly until it returns a value.
 template <typename Value>
 using InSteps = std::function<std::optional<Value>()>;
 

@@ -22,14 +22,14 @@ class Audience {
  public:
   // Selects all members that have not left the cluster.
   static Audience AllExceptLeft();
-  // Selects the members that match all `tags` and, unless `members` is empty, one of its names, ids
-  // or globs. Returns kInvalidArgument if a filter is invalid.
+  // Selects the members that match all `tags` and at least one name, id or glob in `members`,
+  // unless that list is empty. Returns kInvalidArgument if a filter is invalid.
   static absl::StatusOr<Audience> Of(const std::vector<std::string>& tags,
                                      const std::vector<std::string>& members);
 
-  // Does a small part of the work, and appends matches to `chosen` in name order. Returns true when
-  // the selection is complete. Fails with kNotFound if no member matches, or with FindMember's
-  // error.
+  // Does one step of member selection, and appends matches to `chosen` in name order. Returns true
+  // when the selection is complete. Fails with kNotFound if no member matches, or with FindMember's
+  // error if a name cannot be resolved.
   absl::StatusOr<bool> Step(const Backend& backend, std::vector<Listed>* chosen);
 
  private:

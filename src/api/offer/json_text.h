@@ -15,7 +15,8 @@ void AppendJson(const std::string& text, std::string* out);
 
 inline void AppendJson(bool value, std::string* out) { *out += value ? "true" : "false"; }
 
-// Appends a struct whose fields are strings, booleans, other such structs, or IfSet of these.
+// Appends a struct as a JSON object. Its fields must be strings, booleans or nested structs with
+// such fields, and may be optional (IfSet).
 template <HasFields T>
 void AppendJson(T& value, std::string* out) {
   *out += '{';
@@ -33,7 +34,7 @@ void AppendJson(T& value, std::string* out) {
   *out += '}';
 }
 
-// Rejects other types, such as numbers, which would otherwise be converted to bool.
+// Rejects unsupported types at compile time. Otherwise a number would be written as a bool.
 template <typename T>
 requires(!HasFields<T> && !std::is_same_v<T, bool> &&
          !std::is_same_v<T, std::string>) void AppendJson(T& value, std::string* out) = delete;

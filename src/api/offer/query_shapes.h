@@ -24,7 +24,7 @@ std::string_view QueryResultName(core::QueryResult::Status status);
 // Explains why a member did not respond successfully, or returns an empty string if it did. Equal
 // causes have equal texts, so that clients can group them.
 std::string ResultDetail(const core::QueryResult& result);
-// Converts a result for the API. The caller must fill in `member` and `after_ms`.
+// Converts one member's query result for the API. The caller must fill in `member` and `after_ms`.
 QueryResultAnswer ResultShape(core::QueryResult result);
 
 IncomingQuery IncomingShape(const Backend& backend, Queries::Incoming query);
@@ -36,7 +36,8 @@ std::optional<uint64_t> ReadIncomingId(const Backend& backend, std::string_view 
 
 // Returns this member's response to `muster status --all`.
 MemberSummary OwnSummary(const Backend& backend);
-// Returns the JSON input of a [[handler]] for this query, without a trailing newline.
+// Returns the JSON that a handler program ([[handler]] in the config file) receives for `query`,
+// without a trailing newline.
 std::string QueryInput(const Backend& backend, const Queries::Incoming& query);
 
 }  // namespace muster::api

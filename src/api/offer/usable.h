@@ -6,8 +6,8 @@
 
 namespace muster::api {
 
-// Decides which instances of a service get traffic, for DNS and for `usable=1`: the preferred ones,
-// or if there is none, the fallbacks.
+// Ranks a service instance for DNS and for the API parameter `usable=1`. Traffic goes to the
+// kPreferred instances, or to the kFallback instances if the service has no preferred one.
 enum class Usability : uint8_t { kNone, kFallback, kPreferred };
 
 constexpr Usability UsabilityOf(ServiceStatus status, bool is_kept) {

@@ -7,8 +7,8 @@
 
 namespace muster::api {
 
-// Responds with the incidents that overlap a period, as they were known at its end. `history` must
-// be complete, because an incident can begin long before the period.
+// Responds with the incidents between `since_us` and `until_us`, as they were known at `until_us`.
+// `history` must include earlier events too, because an incident can begin long before `since_us`.
 Outcome RespondWithIncidents(Context& context, Call& call, std::vector<StreamEvent> history,
                              int64_t since_us, int64_t until_us);
 

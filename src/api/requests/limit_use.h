@@ -21,8 +21,8 @@ struct LimitUse {
 // hosts.
 std::vector<LimitUse> LimitUses(const Context& context);
 
-// Returns the `muster doctor` check of these limits. It fails if a limit with a `remedy` has been
-// reached, and mentions every limit that is at least 90% used.
+// Returns the `muster doctor` check of resource limits. The check fails if a limit with a suggested
+// fix (`remedy`) has been reached, and mentions every limit that is at least 90% used.
 Dns::Check CheckLimitUses(const std::vector<LimitUse>& uses);
 
 }  // namespace muster::api

@@ -14,8 +14,8 @@ namespace muster::api {
 std::shared_ptr<Topic> MemberTopic(Context& context, const Query& query,
                                    const MemberFilter& filter);
 
-// Returns the current list of all members from the cache of GET /v1/members. The caller must call
-// its Step until that returns true, and can then use its `items`.
+// Returns the cached response to an unfiltered GET /v1/members. The caller must call Edition::Step
+// until it returns true before reading Edition::items.
 std::shared_ptr<Edition> AllMembers(Context& context);
 
 }  // namespace muster::api

@@ -28,14 +28,15 @@ struct Piece {
   std::shared_ptr<const void> source;
 };
 
-// A cache of pieces. The key is a digest of all data from which the piece was built.
+// A cache of serialized list fragments. Each key is a digest of the fragment's source data.
 using Pieces = LookupMap<uint64_t, Piece>;
 
 // Assembles one list response from cached and new pieces. For each piece, the caller tries Reuse;
 // if that fails, it calls Add for each item and then Close. Finish must be the last call.
 class PieceWriter {
  public:
-  // `kept` contains the pieces of the previous response. Finish replaces them with the new ones.
+  // `kept` caches the JSON fragments (pieces) of the previous response. Finish replaces its
+  // contents with the fragments of the new response.
   explicit PieceWriter(std::shared_ptr<Pieces> kept) : kept_(std::move(kept)) {}
 
   // Appends the cached piece for `key`. Returns false if there is none, or if it has more than
@@ -61,7 +62,8 @@ class PieceWriter {
   std::string open_text_;
 };
 
-// Estimates the memory of cached pieces and their response, for Editor::bytes. `last` may be null.
+// Estimates the memory used by `pieces` and by `last`, the response built from them, which may be
+// null.
 size_t KeptBytes(const Pieces& pieces, const Edition* last);
 
 }  // namespace muster::api

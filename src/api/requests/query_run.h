@@ -56,8 +56,8 @@ class QueryRun : public LazyAnswer {
   // It is called again after the last RowJson, for the fields that follow that list.
   virtual Json FrameJson() const = 0;
   virtual std::string rows_key() const = 0;
-  // Called when the query starts, with the numbers of selected members and of those that are up.
-  // Only the latter are queried.
+  // Called when the query starts. `members` is the number of selected members, and `up` is how many
+  // of them are up and therefore receive the query.
   virtual void OnBegin(size_t members, size_t up) = 0;
   virtual void OnResult(const core::QueryResult& result) = 0;
 
@@ -90,11 +90,12 @@ class QueryRun : public LazyAnswer {
   Context& context_;
   const Backend& backend_;
   Order order_;
-  std::vector<Listed> members_;                     // sorted by name
-  std::vector<Result> results_;                     // parallel to `members_`
-  std::vector<std::pair<HostId, uint32_t>> asked_;  // indexes in `members_`, sorted by host id
-  std::deque<uint32_t> unsent_;                     // indexes of results not yet streamed
-  size_t parts_ = 0;                                // counts the calls to NextPartOfObject
+  std::vector<Listed> members_;  // the selected members, sorted by name
+  std::vector<Result> results_;  // one result for each entry of `members_`
+  // The host id of each queried member and its index in `members_`, sorted by host id.
+  std::vector<std::pair<HostId, uint32_t>> asked_;
+  std::deque<uint32_t> unsent_;  // indexes of results not yet streamed
+  size_t parts_ = 0;             // counts the calls to NextPartOfObject
   Stage stage_ = Stage::kAsking;
   TimePoint began_;
   std::string warning_;

@@ -9,9 +9,9 @@
 
 namespace muster::api {
 
-// Implements zone affinity (`near`) for lists, feeds, owners and DNS. It selects the instances in
-// the local zone, or those of all zones if fewer than `minimum` are local. Use one object per
-// service, after all other filters. It does not allocate.
+// Implements zone affinity (`near`) for service lists, `muster feed`, `muster owner` and DNS. It
+// selects the instances in the local zone, or those of all zones if fewer than `minimum` are local.
+// Use one object per service, after all other filters. It does not allocate.
 class NearChoice {
  public:
   static constexpr size_t kMinimumMax = 1000;
@@ -23,7 +23,7 @@ class NearChoice {
   // connections although its member is unreachable.
   void Count(std::string_view zone) { near_ += zone == own_zone_ ? 1 : 0; }
 
-  // These two methods are valid only after all instances have been counted.
+  // stays_near and Admits are valid only after Count has been called for all usable instances.
   bool stays_near() const { return near_ >= minimum_; }
   bool Admits(std::string_view zone) const { return zone == own_zone_ || !stays_near(); }
 
@@ -41,7 +41,7 @@ class NearServices {
   NearServices(const NearServices&) = delete;
   NearServices& operator=(const NearServices&) = delete;
 
-  // Call this for each instance in the list. `is_usable` means that it accepts new clients.
+  // Call this for each service instance. `is_usable` means that the instance accepts new clients.
   void Add(const std::string& service, std::string_view zone, bool is_usable) {
     NearChoice& choice = choices_.try_emplace(service, own_zone_, minimum_).first->second;
     if (is_usable) choice.Count(zone);

@@ -16,8 +16,8 @@
 namespace muster::api {
 
 inline constexpr Duration kQueryTimeout = Duration::Seconds(5);  // the default; at most kWaitMax
-// Returns the default timeout. It grows above 20,000 members, because an agent sends queries at a
-// limited rate.
+// Returns the default query timeout. It grows above 20,000 members, because an agent sends queries
+// at a limited rate.
 constexpr Duration QueryTimeoutFor(int64_t members_up) {
   return std::max(kQueryTimeout, kQueryTimeout * members_up / 20'000);
 }

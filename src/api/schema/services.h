@@ -18,7 +18,8 @@ using model::kMemberFailed;
 using model::kMemberLeft;
 using model::kServiceRemoved;
 
-// The reasons for which an instance on an unreachable member is still listed, under `kept`.
+// The reasons why an instance on an unreachable member is still offered to load balancers, in
+// ServicesAnswer::kept.
 inline constexpr char kServerAccepts[] = "it accepts connections";
 inline constexpr char kServerIsAsked[] = "it is being asked";
 

@@ -4,7 +4,8 @@
 
 #include "src/base/time.h"
 
-// The maximum durations that a request may specify. Commands clamp a longer --timeout to these.
+// kWaitMax and kReachabilityMax are the longest timeouts that a request may specify. Commands
+// reduce a longer --timeout to the applicable limit.
 
 namespace muster::api {
 

@@ -20,7 +20,7 @@ struct LostZone {
   int64_t first_us = 0, last_us = 0;  // the Unix times of the first and the last failure
   bool is_silent = false;             // none of the failed hosts responds at all
   std::string what;                   // such as "zone ams: all 3 members failed"
-  std::string why;                    // such as "its network link or its power may be down"
+  std::string why;  // the likely cause, such as "its network link or its power may be down"
   std::string remedy;
 
   // Returns one line that combines `what`, the time of the last failure, and `why`.
@@ -42,8 +42,8 @@ class ZoneCensus {
 
   // Returns the outages, sorted by zone. The local zone is never included.
   std::vector<LostZone> Lost() const;
-  // Live returns the zones that have a live member. Down returns those that have a failed member
-  // and no live one. Both results are sorted.
+  // Live() returns the sorted zones that have a live member. Down() returns the sorted zones that
+  // have a failed member and no live member.
   std::vector<std::string> Live() const;
   std::vector<std::string> Down() const;
   size_t up_without_zone() const { return up_without_zone_; }
@@ -56,7 +56,7 @@ class ZoneCensus {
   };
   struct Zone {
     size_t up = 0;
-    size_t absent = 0;          // members that are in announced downtime, or have exceeded it
+    size_t absent = 0;          // members in announced downtime, or overdue from that downtime
     int64_t last_spoke_us = 0;  // when a member last announced a leave or downtime
     std::vector<Failure> failures;
   };

@@ -13,8 +13,9 @@ class AgentProcess {
   AgentProcess& operator=(const AgentProcess&) = delete;
   ~AgentProcess();
 
-  // Returns false if the agent is still running after `limit`. Returns true immediately if this
-  // command cannot observe the process, or would be killed by its exit.
+  // Waits for the agent to exit, and returns false if it is still running after `limit`. Returns
+  // true immediately if the agent's process cannot be observed, or if it is the container's main
+  // process, whose exit would kill this command.
   bool AwaitExit(Duration limit) const;
 
  private:

@@ -22,7 +22,8 @@ Result<Duration> EffectiveQueryTimeout(Context& context);
 // Maps each unsuccessful result, such as "no_handler", to the names of the members that had it.
 using Unanswered = std::map<std::string, std::vector<std::string>>;
 
-// Returns kOk if all members responded, or else a failure that names the others and suggests a fix.
+// Returns kOk if all queried members responded. Otherwise returns a failure that names the members
+// in `unanswered` and suggests a fix.
 Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
                       const Unanswered& unanswered);
 

@@ -29,15 +29,16 @@ namespace muster::cli {
 struct CommandText {
   const char* name;       // "presence list": the command `list` in the group `presence`
   const char* arguments;  // the usage synopsis, such as "[NAME-GLOB]"
-  const char* summary;    // one line
-  const char* examples;   // complete lines, indented by two spaces
-  const char* details;    // complete lines; may be empty
+  const char* summary;    // a one-line description of the command
+  const char* examples;   // example invocations, as complete lines indented by two spaces
+  const char* details;    // the long description, as complete lines; may be empty
 };
 
 // Parses and stores an option's value. Returns an error message, or an empty string on success.
 using Setter = std::function<std::string(const std::string&)>;
 
-// These return setters that parse a duration and a non-negative integer. `out` must outlive them.
+// SpanSetter parses a duration into `out`, and CountSetter parses a non-negative integer. `out`
+// must outlive the returned setter.
 Setter SpanSetter(std::optional<Duration>* out);
 Setter CountSetter(std::optional<int64_t>* out);
 
@@ -51,7 +52,7 @@ Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words);
 // members named 'list'. Call this when a list turns out to be empty.
 void NoteIfVerb(Output& output, const std::string& command, const std::string& glob);
 
-// Where a value can come from, besides the command line.
+// Where an option's value can come from, besides the command line.
 enum class Layers { kNone, kEnvironment, kEnvironmentAndFile };
 
 // Defines an option once. Its flag, environment variable (MUSTER_NAME), key in the config file
@@ -60,8 +61,8 @@ struct OptionDef {
   std::string flags;  // such as "-o,--output"; a name without dashes is a positional argument
   std::string value;  // the value's name in the help text; empty for a boolean flag
   std::string help;
-  // Receives the value. If the flag is repeated, a list gets all values, and other targets the
-  // last.
+  // Receives the option's value. If the flag is repeated, a vector gets all values, and any other
+  // target gets the last value.
   std::variant<bool*, std::string*, std::vector<std::string>*, Setter> target;
   Layers layers = Layers::kNone;
   bool required = false;
@@ -69,9 +70,9 @@ struct OptionDef {
 
   bool is_positional() const { return !flags.starts_with('-'); }
   bool is_list() const { return std::holds_alternative<std::vector<std::string>*>(target); }
-  std::string flag() const;  // "--output"
-  std::string env() const;   // "MUSTER_OUTPUT"
-  std::string key() const;   // "output"
+  std::string flag() const;  // returns the long flag, such as "--output"
+  std::string env() const;   // returns the environment variable, such as "MUSTER_OUTPUT"
+  std::string key() const;   // returns the key in the config file, such as "output"
 };
 
 // Returns the option with this long or short flag, or null.
@@ -155,7 +156,7 @@ struct CommandDef {
   std::string word() const;  // returns "list" for "presence list"
 
   CommandText text;
-  const char* topic = "";  // its heading in `muster --help`
+  const char* topic = "";  // the heading under which `muster --help` lists the command
   const char* page = "";   // the page of the manual that describes the command
   std::vector<OptionDef> options;
   std::any values;
@@ -164,13 +165,14 @@ struct CommandDef {
   // Returns how long the command may run beyond --timeout. Queries need this, because their
   // --timeout applies to the responding members.
   std::function<Duration()> overtime = [] { return Duration::Zero(); };
-  // Exactly one of these is set: `ask` if the command needs a connection to the agent, or else
-  // `run`.
+  // The command's implementation is `ask` if it needs a connection to the agent, and `run`
+  // otherwise. The unused function is null.
   std::function<ExitCode(Context&)> ask;
   std::function<ExitCode(Outside&)> run;
-  bool has_addresses = false;                   // the command supports -o address
-  bool keeps_signals = false;                   // the command handles SIGINT itself
-  bool waits_for_agent = false;                 // `ask` calls Transport::Connect() itself
+  bool has_addresses = false;  // the command supports -o address
+  bool keeps_signals = false;  // the command handles SIGINT itself
+  // If true, the command starts even if no agent is running, and calls Transport::Connect() itself.
+  bool waits_for_agent = false;
   std::vector<std::string>* program = nullptr;  // receives the arguments after "--", unchanged
 };
 

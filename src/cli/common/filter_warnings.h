@@ -7,7 +7,8 @@
 #include "src/cli/common/output.h"
 #include "src/member/filters/syntax.h"
 
-// Commands check their filters themselves, so that they warn once, and with agents of any version.
+// Commands validate name and tag filters on the client side, so that each warning is printed only
+// once and does not depend on the agent's version.
 
 namespace muster::cli {
 

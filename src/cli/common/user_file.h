@@ -19,8 +19,8 @@ struct UserFile {
   std::string remedy;  // the fix to suggest if the file does not exist
 };
 
-// Reads the file, and passes its content through UserText(). Unless `info` is null, it receives the
-// status of the opened file.
+// Reads the file, strips a byte order mark, and rejects UTF-16 and UTF-32. If `info` is not null,
+// it receives the status of the opened file.
 Result<std::string> ReadUserFile(const UserFile& file, struct stat* info = nullptr);
 
 }  // namespace muster::cli

@@ -13,8 +13,9 @@
 
 namespace muster::cli {
 
-// Implements flap damping for a feed, so that an unstable instance does not reconfigure the load
-// balancer at every transition. The caller must call Choose after each change, and again at next().
+// Implements flap damping for `muster feed`, so that an unstable instance does not reconfigure the
+// load balancer at every transition. The caller must call Choose whenever an instance changes, and
+// again at the time that next() returns.
 class FlapFilter {
  public:
   // An instance is flapping if it goes down kFalls times within kFallsWithin without draining
@@ -30,12 +31,14 @@ class FlapFilter {
     std::vector<Instance> listed;
     std::vector<Instance> began_to_flap;
   };
-  // Selects the stable instances that are up, or else the flapping ones that are up, or else the
-  // flapping ones of the previous list. `instances` must contain those that are up or draining. If
-  // `by_service` is true, these fallbacks apply to each service separately.
+  // Selects the stable instances that are up. If there are none, falls back to flapping instances
+  // that are up, and then to flapping instances from the previous result. `instances` must contain
+  // every instance that is up or draining. If `by_service` is true, each service falls back
+  // separately.
   Choice Choose(TimePoint now, std::vector<Instance> instances, bool by_service = false);
 
-  // Whether the last Choose() found this instance down. It may be listed nevertheless.
+  // Returns whether `instance` was down at the last Choose(), which may still have selected it as a
+  // fallback.
   bool IsDown(const Instance& instance) const {
     const auto found = records_.find(KeyOf(instance));
     return found != records_.end() && !found->second.is_up;
@@ -54,7 +57,7 @@ class FlapFilter {
     Instance instance;
     bool is_up = false;
     bool flaps = false;
-    bool may_stay = false;  // it was in the previous list, and has not been drained
+    bool may_stay = false;  // the last Choose() selected the instance, so it can be a fallback
     TimePoint since;        // when `is_up` last changed
     std::deque<TimePoint> falls;
   };

@@ -16,11 +16,11 @@ std::string QuotedNames(const std::set<std::string>& names);
 // localhost. It collects the rejected names for a warning, so use a new object for each file.
 class HostNames {
  public:
-  // `own_name` is the host name of this machine. Only the member `own_id` may have it.
+  // `own_name` is the host name of this machine. Only the member `own_id` may use that name.
   HostNames(std::string_view own_name, std::string own_id, bool allows_dots);
 
   bool IsOwnName(std::string_view name) const;
-  // Returns whether the file may map `name`, a member or service name, to this instance.
+  // Returns whether the hosts file may map `name`, a member or service name, to `instance`.
   bool Admit(const std::string& name, const Instance& instance);
   // Returns a warning about the names that were rejected or that resolvers cannot tell apart, or an
   // empty string if there are none.

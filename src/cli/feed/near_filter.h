@@ -8,13 +8,13 @@
 
 namespace muster::cli {
 
-// Applies zone affinity (--near) to a feed. It remembers its previous result, so that it can report
-// when traffic leaves the local zone or returns to it.
+// Applies zone affinity (--near) to the output of `muster feed`. The filter remembers its previous
+// result, so that it can report when traffic leaves or returns to the local zone.
 class NearFilter {
  public:
-  // Removes the instances in other zones from both lists, for each service with at least `minimum`
-  // local instances in `counted`. `counted` has the instances for the output file, and `all` also
-  // has the draining ones. Returns messages for the user about what has changed.
+  // Removes the instances in other zones from `all` and `counted`, for each service with at least
+  // `minimum` local instances in `counted`. `counted` has the instances for the output file, and
+  // `all` also has the draining ones. Returns messages for the user about what has changed.
   std::vector<std::string> Choose(const std::string& own_zone, size_t minimum,
                                   std::vector<Instance>* all, std::vector<Instance>* counted);
 

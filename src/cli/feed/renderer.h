@@ -17,7 +17,8 @@ class Renderer {
   Renderer(Context& context, const FeedOptions& options, std::string command)
       : context_(context), options_(options), command_(std::move(command)) {}
 
-  // Returns the program's output. It runs only if the input has changed, or if a retry is due.
+  // Returns the output of the exec: command for `input`. The command is run again only if the input
+  // has changed, or if a retry is due.
   Result<std::string> Render(std::string input);
 
  private:

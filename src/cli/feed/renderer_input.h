@@ -12,7 +12,9 @@
 namespace muster::cli {
 
 struct RendererInput {
-  std::string json;     // sorted and without times, so the same state gives the same text
+  // The command's input. It is sorted and has no timestamps, so unchanged state gives identical
+  // text.
+  std::string json;
   std::string warning;  // names the tags that were omitted; empty if there are none
 };
 

@@ -14,16 +14,16 @@ namespace muster::cli {
 // needs it.
 class ServerNumbers {
  public:
-  // Returns the size of a backend for this many instances, including spare slots.
+  // Returns how many server slots, including spares, an HAProxy backend needs for `instances`.
   static size_t SlotsFor(size_t instances);
 
   // Assigns `number` to `address`, replacing its previous holder. Ignores a number that is out of
   // range.
   void Set(const Address& address, size_t number);
-  // Gives a number to each of these addresses that has none.
+  // Assigns a server number to each address in `present` that does not have one yet.
   void Assign(const std::vector<Address>& present);
 
-  // Returns the number of `address`, or 0 if it has none.
+  // Returns the HAProxy server number of `address`, or 0 if it has none.
   size_t Of(const Address& address) const;
   bool IsTaken(size_t number) const { return addresses_.contains(number); }
   size_t size() const { return numbers_.size(); }

@@ -22,12 +22,15 @@ struct ProcessTree {
 
   pid_t id = 0;
   std::string name = {};
-  PortUse port = PortUse::kNone;  // how it uses the port of the service
+  PortUse port = PortUse::kNone;  // how the process uses the service's port
   uint64_t ignored = 0;
   uint64_t handled = 0;
-  bool is_detached = false;     // it is neither in our session nor in that of the command
-  bool shares_terminal = true;  // it is in our process group, so Ctrl-C reaches it
-  bool reads_pipe = false;      // its standard input is a pipe that the application created
+  // The process is neither in the session of `muster run` nor in that of the supervised command.
+  bool is_detached = false;
+  // The process is in the process group of `muster run`, so Ctrl-C reaches it.
+  bool shares_terminal = true;
+  // The process's standard input is a pipe that the supervised application created.
+  bool reads_pipe = false;
   std::vector<ProcessTree> children = {};
 };
 

@@ -10,9 +10,10 @@
 
 #include "src/base/time.h"
 
-// The reaper is the process between `muster run` and its command. It adopts the application's
-// orphans, and stops them. As a separate process, it survives a SIGKILL of `muster run`, and never
-// adopts the orphans of a health check. The two exchange the structs below over a socket pair.
+// The reaper is the process between `muster run` and its command. It adopts and stops the
+// application's orphans. As a separate process, it survives a SIGKILL of `muster run`, and never
+// adopts the orphans of a health check. `muster run` and the reaper exchange ReaperRequest and
+// ReaperReport messages over a socket pair.
 
 namespace muster::cli {
 
@@ -21,7 +22,7 @@ struct Application {
   std::vector<std::string> command;
   sigset_t blocked = {};  // the command's initial signal mask
   uint16_t port = 0;
-  bool is_socket_activated = false;  // the command inherits a socket with that port
+  bool is_socket_activated = false;  // the command inherits a socket that is bound to `port`
   int stop_signal = SIGTERM;         // sent if the command or `muster run` crashes
   Duration stop_timeout = {};        // how long other processes may outlive the command
   std::string notify_socket = {};    // the command's $NOTIFY_SOCKET; inherited if empty
@@ -36,7 +37,7 @@ struct ReaperRequest {
     kStop,
     kStopFromTerminal,
     kStopAfterCrash,
-    kDetach,  // exit, and leave the remaining processes running
+    kDetach,  // the reaper exits, and leaves the application's remaining processes running
   };
   Kind kind = kForward;
   int32_t signal = 0;
@@ -48,7 +49,7 @@ struct ReaperReport {
   enum Kind : int32_t {
     kStartFailed,  // `value` is the errno
     kSupervising,  // `value` is the command's process id, or that of its replacement
-    kExited,       // `value` is its wait status; the reaper expects a stop request or kDetach
+    kExited,       // `value` is the command's wait status; reply with a stop request or kDetach
   };
   Kind kind = kStartFailed;
   int32_t value = 0;

@@ -13,14 +13,14 @@
 
 namespace muster::cli {
 
-// Decides which processes of an application get the stop signal, and when. README.md explains the
-// rules. It makes no system call: the caller passes fresh snapshots of the reaper's children, and
-// must call Step() regularly until the command has exited and Remaining() is empty.
+// Decides which processes of an application get the stop signal, and when; README.md explains the
+// rules. The class makes no system calls: the caller passes fresh snapshots of the process trees,
+// and must call Step() regularly until the command has exited and Remaining() is empty.
 class StopSequence {
  public:
   enum class Cause : uint8_t {
     kRequest,      // a stop was requested, and no process has been signalled yet
-    kGroupSignal,  // our whole process group has received the signal, as after Ctrl-C
+    kGroupSignal,  // the process group of `muster run` was signalled, as by Ctrl-C
     kCrash,        // the command has failed without a stop request
   };
   using Send = std::function<void(pid_t process, int signal)>;
@@ -29,9 +29,9 @@ class StopSequence {
   // The time that a process gets to react to a signal that its parent may have forwarded.
   static constexpr Duration kReactionTime = Duration::Millis(300);
 
-  // `commands` contains the command, or the processes that replaced it, while they run. It must
-  // outlive this object. An orphan that does not use the service's port and may exit on its own,
-  // such as a logger, is signalled only after `finish_time`.
+  // `commands` holds the process id of the running command, or the ids of the processes that
+  // replaced it, and must outlive this object. An orphan that does not use the service's port and
+  // may exit on its own, such as a logger, is signalled only after `finish_time`.
   StopSequence(const std::set<pid_t>* commands, int signal, Duration finish_time, Send send);
 
   void Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
@@ -57,11 +57,12 @@ class StopSequence {
   const Send send_;
   std::set<pid_t> initial_;   // processes that existed before their ancestor was signalled
   std::set<pid_t> servers_;   // processes that have used the service's port during the stop
-  std::set<pid_t> wrappers_;  // the ancestors of servers
+  std::set<pid_t> wrappers_;  // ancestors of the processes in `servers_`, such as shell scripts
   std::set<pid_t> signalled_;
   std::map<pid_t, TimePoint> target_since_;
-  // True while the command is assumed to forward the signal: it is a wrapper, and no server has had
-  // to be signalled directly.
+  // True while the command is assumed to forward the stop signal to its descendants: it is an
+  // ancestor of a process that uses the service's port, and no such process has needed a direct
+  // signal.
   bool command_forwards_ = false;
 };
 

@@ -10,8 +10,8 @@
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/programs/notify_socket.h"
 
-// systemd offers socket activation and notifications to a unit's main process, which is
-// `muster run`. These helpers make both available to the application.
+// systemd offers socket activation and sd_notify to a unit's main process, which is `muster run`.
+// This file extends these two features to the supervised application.
 
 namespace muster::cli {
 
@@ -31,8 +31,8 @@ class NotifyRelay {
   // Opens the relay socket, and returns the $NOTIFY_SOCKET for the application. Returns an empty
   // string if `manager` was empty or the socket cannot be opened.
   std::string Open();
-  // Accepts messages from the process `program`. Those from root and our own user are always
-  // accepted.
+  // Accepts sd_notify messages from the process `program`. Messages from root and from the user of
+  // `muster run` are always accepted.
   void Trust(pid_t program) { program_ = program; }
   // Relays the pending messages, and closes the socket.
   void Close();

@@ -30,14 +30,15 @@ struct SettingsOptions {
   // If set, this collects the errors in the config file, for `config check`. All other commands
   // fail on such an error.
   std::optional<std::vector<Failure>> problems = {};
-  bool is_file_unread = false;                  // the file is unreadable, or is not TOML
-  std::vector<std::string> unread_tables = {};  // see ConfigFile::unread_tables
-  bool origin = false;                          // `config show --origin`
+  bool is_file_unread = false;  // the config file is unreadable, or is not TOML
+  // The config tables that lack a value because of an error, such as "[[handler]], number 2".
+  std::vector<std::string> unread_tables = {};
+  bool origin = false;  // set by `config show --origin`
   ExplainOptions explain = {};
 };
 
-// Returns `others` followed by the agent's flags. These write into `config`, which must outlive
-// them.
+// Returns `others` followed by the definitions of the agent's flags. The flags store their values
+// in `config`, which must outlive the result.
 std::vector<OptionDef> AgentDefs(agent::Config* config, std::vector<OptionDef> others = {});
 
 // Prints every problem that would prevent an agent from starting with these options.

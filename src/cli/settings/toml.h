@@ -12,8 +12,8 @@
 #define TOML_HEADER_ONLY 1
 // Enables TOML 1.1, which allows multi-line inline tables and a trailing comma in them.
 #define TOML_ENABLE_UNRELEASED_FEATURES 1
-// Disables the assertions of toml++, so that every invalid date is a parse error. Otherwise some
-// abort the process, such as "2026-11-20T" followed by a control character.
+// Disables the assertions of toml++, so that every invalid date is a parse error. Otherwise a date
+// such as "2026-11-20T" followed by a control character aborts the process.
 #define TOML_ASSERT(condition) static_assert(true)
 // The whitespace test of toml++ has undefined behaviour for some letters, such as n with tilde
 // (github.com/marzer/tomlplusplus/issues/190). This override makes it return false for them.

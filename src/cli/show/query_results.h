@@ -29,7 +29,7 @@ class QueryResults {
 
   // The result that all members of a group have in common.
   struct ResultGroupKey {
-    std::string result;  // includes the exit code, if there is one
+    std::string result;  // the result name, such as "failed", with the exit code if there is one
     std::string detail;
     std::string bytes;  // the payload; if it is text, the final newline is removed
     bool is_binary = false;
