@@ -16,8 +16,8 @@ namespace muster::agent {
 struct CurrentFiles {
   absl::StatusOr<api::HttpAccess> access;
   size_t access_hash = 0;
-  absl::StatusOr<Settings> settings;  // only with a config file
-  Config config;                      // only if `settings` is valid
+  absl::StatusOr<Settings> settings;  // set only if the agent has a config file
+  Config config;                      // set only if `settings` is valid
   std::vector<std::string> warnings;
   bool has_new_config = false;  // the agent has no config file, but a restart would find one
   absl::Status datastore;       // whether the datastore-file is usable

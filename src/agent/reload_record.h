@@ -27,7 +27,7 @@ class ReloadRecord {
     return {!reload_error_.ok(), !restart_error_.ok(), pending_.size()};
   }
 
-  // The result of checking the files as they are now.
+  // The result of validating the configuration files that are on disk now.
   struct Present {
     Error reload;   // why a reload would fail now
     Error restart;  // why a restart would fail; checked only after a rejected restart

@@ -6,8 +6,9 @@
 #include "absl/status/status.h"
 #include "src/agent/start/settings.h"
 
-// Before a restart, the running agent checks what the new settings would open in place of its own
-// files and sockets. The trial run cannot, because it does not know which of them are handed over.
+// Before a restart, the running agent checks that the files and sockets in the new settings can be
+// opened. The trial run of the new binary cannot check this, because it does not know which files
+// and sockets it will inherit.
 
 namespace muster::agent {
 
@@ -21,8 +22,8 @@ struct PathsInUse {
 // Checks a changed data directory, API socket or socket group. Writes nothing. Waits for the disk.
 absl::Status CheckNewPaths(const Settings& wanted, const PathsInUse& running);
 
-// For an agent that uses encryption: fails if its next start would have no key, unless the
-// settings turn encryption off explicitly. Waits for the disk.
+// Fails if the next start would have no encryption key, unless `wanted` turns encryption off
+// explicitly. Call it only if the agent uses encryption now. Blocks on disk I/O.
 absl::Status CheckKeepsEncryption(const member::KeySettings& wanted);
 
 // The ports that the agent has bound. A listener that is disabled has port 0.
@@ -32,8 +33,8 @@ struct PortsInUse {
   uint16_t http = 0;
 };
 
-// Binds a changed --bind or --http address for a moment. If the restart would first release that
-// port, it checks only that the host has the IP address.
+// Tests a changed --bind or --http address by binding it briefly. If the agent itself holds the
+// port until the restart, this checks only that the host has the IP address.
 absl::Status TryNewListeners(const Settings& wanted, const Settings& running,
                              const PortsInUse& ports);
 

@@ -20,7 +20,8 @@ struct Instance {
 // The scope of a query: all instances, or preferably those in the local zone.
 struct Reach {
   enum class Family : uint8_t { kAny, kV4, kV6 };
-  size_t near_min = 0;           // see Settings::near_min; 0 selects all instances
+  // The minimum number of local instances for a response to omit other zones; 0 selects all zones.
+  size_t near_min = 0;
   Family family = Family::kAny;  // the IP version of the requested records
 };
 
@@ -39,8 +40,9 @@ class Names {
     State state = State::kSure;
     std::span<const Instance> instances = {};  // in any order
     std::string_view why = {};                 // explains a state other than kSure; dig prints it
-    bool is_known = false;   // the service exists, so the first label of its name is not a tag
-    bool is_suffix = false;  // a name below it exists: NOERROR, not NXDOMAIN (RFC 8020)
+    bool is_known = false;  // the service exists, so the first label of its name is not a tag
+    // A subdomain exists, so the response is NOERROR rather than NXDOMAIN (RFC 8020).
+    bool is_suffix = false;
   };
 
   virtual ~Names() = default;

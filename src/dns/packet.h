@@ -10,12 +10,12 @@
 
 #include "src/base/address.h"
 
-// The format of messages: RFC 1035, and RFC 6891 for EDNS. Nothing here allocates.
+// Parses and serializes DNS messages (RFC 1035, and RFC 6891 for EDNS) without allocating memory.
 
 namespace muster::dns {
 
 inline constexpr size_t kMaxLabel = 63;
-inline constexpr size_t kMaxName = 253;  // as a text, without the last dot
+inline constexpr size_t kMaxName = 253;  // the length in text form, without the trailing dot
 inline constexpr size_t kMaxQuery = 2048;
 inline constexpr size_t kMaxMessage = 65535;
 
@@ -94,7 +94,7 @@ class Answer {
   // Returns the extra bytes that a target's address record needs if its name is not compressed.
   static size_t SizeOfLabels(const Host& host);
 
-  // These three methods add a record to the answer section.
+  // AddAddress(), AddService() and AddNameServer() each add a record to the answer section.
   void AddAddress(const Address& address);
   size_t AddService(const Host& target);  // returns the offset of the target's name
   void AddNameServer(const Address& server);
@@ -104,7 +104,7 @@ class Answer {
   // write the labels again.
   void AddAddressOfTarget(const Host& target, size_t name_at);
 
-  // Returns the size of the message.
+  // Completes the response, and returns its size in bytes.
   size_t Finish(Code code, bool is_truncated = false);
 
  private:

@@ -51,7 +51,9 @@ class Selection {
   Rng rng_;
   std::vector<Ranked> heap_;
   std::vector<Chosen> chosen_;
-  std::vector<uint16_t> targets_;  // a hash table of 1 + an index of `chosen_`; 0 is free
+  // A hash table of SRV targets. Each slot holds an index into `chosen_` plus 1, or 0 if it is
+  // free.
+  std::vector<uint16_t> targets_;
 };
 
 }  // namespace muster::dns

@@ -23,23 +23,23 @@ class Server {
     int tcp = -1;
   };
 
-  // `names` must outlive it.
+  // `names` must outlive the server.
   Server(uv_loop_t* loop, const Settings& settings, Names* names);
   ~Server();
 
   // Listens at the configured address. Takes ownership of the inherited sockets in `taken_over`,
   // even on failure: it reuses those bound to that address, and replaces the others.
   absl::Status Open(Sockets taken_over);
-  // While paused, datagrams and new connections queue in the kernel. It may be called before
-  // Open().
+  // Pauses or resumes serving, even before Open(). While the server is paused, datagrams and new
+  // connections queue in the kernel.
   void SetPaused(bool is_paused);
-  // Closes the sockets and all connections. The counters stay.
+  // Closes the sockets and all connections, but does not reset the counters.
   void Close();
 
   // Returns the sockets to hand over in a restart, or -1 for each if closed. The server still owns
   // and uses them, so a failed restart needs no cleanup.
   Sockets sockets() const;
-  Address address() const;  // with the real port, once it is open
+  Address address() const;  // returns the listening address, which has the actual port after Open()
   const Counters& counters() const;
   size_t tcp_connections() const;
 

@@ -15,21 +15,24 @@ namespace muster::dns {
 inline constexpr char kDefaultDomain[] = "muster.internal";
 
 struct Settings {
-  Address address;                                      // loopback; port 0 takes a free port
+  // The loopback address to listen on. Port 0 selects a free port.
+  Address address;
   std::vector<std::string> domains = {kDefaultDomain};  // results of ParseDomain()
   Duration ttl = Duration::Zero();                      // rounded down to seconds
   // Determines which records a truncated response contains. It should differ between hosts, and
   // stay the same across restarts.
   uint64_t seed = 0;
-  size_t near_min = 1;  // `near` uses all zones if the local one has fewer instances
+  // A `near` query, which prefers the local zone, uses all zones if the local zone has fewer
+  // instances than this.
+  size_t near_min = 1;
 };
 
 // Validates a --dns-domain value, and returns it in lower case without a leading or trailing dot.
 absl::StatusOr<std::string> ParseDomain(std::string_view text);
 
-// Both return whether `name` is valid in DNS in front of ".service.DOMAIN" or ".node.DOMAIN". It is
-// invalid if a label is empty or exceeds 63 bytes, or if the full name is too long. A service
-// cannot have a reserved name either.
+// These functions return whether NAME.service.DOMAIN or NAME.node.DOMAIN, respectively, is a valid
+// DNS name. A name is invalid if a label is empty or exceeds 63 bytes, or if the full name is too
+// long. A service also cannot have a reserved name, such as "localhost".
 bool CanCarryService(std::string_view name, std::string_view domain);
 bool CanCarryMember(std::string_view name, std::string_view domain);
 

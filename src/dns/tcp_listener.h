@@ -21,7 +21,7 @@ namespace muster::dns {
 class TcpListener {
  public:
   struct Limits {
-    size_t connections = 64;          // more wait in the backlog
+    size_t connections = 64;          // further connections wait in the listen backlog
     uint64_t idle_ms = 10'000;        // the idle timeout, counted from the last complete query
     uint64_t crowded_idle_ms = 1000;  // the idle timeout while another client waits for a slot
   };
@@ -46,7 +46,7 @@ class TcpListener {
   void AcceptOne();
   void Watch(Connection* connection);
   void Renew(Connection* connection);
-  // Both return false if the connection must end.
+  // Read() and Write() return false if the connection must be closed.
   bool Read(Connection* connection);
   bool Write(Connection* connection);
   void Drop(Connection* connection);

@@ -19,7 +19,7 @@ namespace muster::dns {
 class UdpListener {
  public:
   static constexpr size_t kDatagramsPerTurn = 64;
-  // The limit per iteration, in units of Zone::work().
+  // Reading stops for one loop iteration once its queries have examined this many instances.
   static constexpr uint64_t kWorkPerTurn = 8192;
 
   UdpListener(uv_loop_t* loop, Zone* zone);
@@ -36,7 +36,7 @@ class UdpListener {
   struct Batch;
 
   void OnReadable();
-  // Returns the number of datagrams that it has read.
+  // Reads a batch of queries and responds to them. Returns the number of datagrams read.
   size_t AnswerBatch();
   void Send(size_t count);
 

@@ -23,7 +23,7 @@ class Zone {
   size_t Respond(std::span<const uint8_t> bytes, Transport transport, uint8_t* out);
 
   const Counters& counters() const { return counters_; }
-  // How many instances all queries have looked at: a measure of the time that they took.
+  // Returns the total number of instances that queries have examined, as an estimate of CPU time.
   uint64_t work() const { return work_; }
 
  private:
@@ -32,7 +32,7 @@ class Zone {
     bool is_service = false;
   };
 
-  // The longest domain that `name` is in. Empty if there is none.
+  // Returns the longest configured domain that contains `name`, or an empty string.
   std::string_view DomainOf(std::string_view name) const;
   // Looks up a name. `labels` is the part before the domain.
   Node Find(std::string_view labels, Type type);
@@ -46,7 +46,7 @@ class Zone {
   const uint32_t ttl_;
   Names* const names_;
   Selection selection_;
-  Instance spelled_;  // the result of FindAddress()
+  Instance spelled_;  // holds the IP that FindAddress() decoded from a HEX.addr name
   Counters counters_;
   uint64_t work_ = 0;
 };

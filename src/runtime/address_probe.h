@@ -13,12 +13,13 @@
 
 namespace muster::runtime {
 
-// Finds out whether the advertised address leads to another agent, which the core cannot, because
-// it never connects to that address. Only a response from another agent is evidence: behind a NAT
-// without hairpinning, nothing responds there.
+// Detects whether this agent's advertised address leads to another agent. The protocol core cannot
+// detect that, because it never connects to its own address. A missing response proves nothing,
+// because it is normal behind a NAT without hairpinning.
 //
-// The request is a join that only a host with this agent's id, or one that knows it, may accept. So
-// every agent responds, even one of another cluster, and a stranger does not admit this agent.
+// The probe is a join request that only a host that has or knows this agent's ID may accept. Every
+// agent responds to it, even one of another cluster, but an unrelated agent does not add this agent
+// as a member.
 class AddressProbe {
  public:
   // `on_found` runs each time that another agent has responded.
@@ -32,19 +33,20 @@ class AddressProbe {
   // Returns an error if another agent responded to the last completed probe.
   const Error& error() const { return error_; }
 
-  // Returns whether `stream` is the probe's. If so, the caller must pass its events to the three
-  // methods below instead of to the core.
+  // Returns whether `stream` is the probe's connection. If so, the caller must pass its events to
+  // OnOpened(), OnMessage() and OnEnded() instead of to the core.
   bool Owns(core::StreamId stream) const { return stream == stream_; }
   void OnOpened() { streams_.Send(stream_, request_); }
   void OnMessage(std::string_view body);
   void OnEnded(bool is_other_agent);
-  // Whether an incoming message is the probe itself. It must get no response.
+  // Returns whether an incoming message is this agent's own probe, which must get no response.
   bool IsRequest(std::string_view body) const;
 
  private:
   StreamTable& streams_;
   const std::function<void()> on_found_;
-  // The ids are odd, like those of the core's streams, but count down.
+  // The probe's stream ID. It is odd, like the IDs of streams that the core opens, but counts down
+  // from the maximum to avoid collisions.
   core::StreamId stream_ = std::numeric_limits<core::StreamId>::max();
   bool is_running_ = false;
   std::string request_;

@@ -36,7 +36,7 @@ class Dialler {
   absl::Status Configure(const Driver::Config& config);
   // Returns whether any peer that is known without a name lookup has an IPv6 address.
   bool HasIpv6Peer(const std::vector<wire::Update>& former) const;
-  // Call it when the sockets are open.
+  // Starts joining the cluster. The gossip sockets must already be open.
   void Start(core::Node* node);
   // Stops all lookups and timers. See SeedBook::Close() for when `closed` runs.
   void Close(std::function<void()> closed);
@@ -92,7 +92,8 @@ class Dialler {
   JoinWatch watch_{loop_, [this] { return JoinFailure(); }};
   AddressProbe probe_;
   Timer next_probe_{loop_};
-  Timer lookup_retry_{loop_};  // active if a seed has a name
+  // Schedules the next lookup of the join addresses that are host names.
+  Timer lookup_retry_{loop_};
   uint64_t lookup_retry_ms_ = 0;
   const uint64_t created_ms_ = uv_now(loop_);
   std::map<uint64_t, Request> requests_;  // by core::Event::request

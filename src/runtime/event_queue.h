@@ -40,7 +40,7 @@ class EventQueue {
 
   PostQueue& posts_;
   const Tell tell_;
-  std::deque<Batch> batches_;  // none is empty
+  std::deque<Batch> batches_;  // each batch has at least one undelivered event
   size_t room_ = kPerTurn;
   size_t arrivals_ = 0;
   bool is_dispatching_ = false;

@@ -11,14 +11,14 @@
 #include "src/base/address.h"
 #include "src/runtime/loop/handle.h"
 
-// What the kernel knows of this host's addresses. Nothing here sends a packet.
+// Queries the kernel for this host's IP addresses and routes, without sending any packet.
 
 namespace muster::runtime {
 
 // Whether an interface has this IP, even if its link is down.
 bool HostHas(const Address& address);
 
-// False if no socket can listen at this IP now, because the host lacks it.
+// Returns false if a socket cannot be bound to this IP because the host does not have it.
 bool CanListenAt(const Address& address);
 
 // How long a local address is likely to remain valid, longest first. It is known only for IPv6.
@@ -27,11 +27,12 @@ enum class Lifetime : uint8_t {
   kLeased,      // from a router or DHCP, which renews it
   kTemporary,   // privacy extensions (RFC 8981)
   kDeprecated,  // about to end, or marked so that programs do not choose it
-  kTentative,   // the kernel still looks for a duplicate
-  kDuplicate,   // another host has it
+  kTentative,   // duplicate address detection is still running
+  kDuplicate,   // another host already uses the address
 };
 
-// Both return the lifetime of each IP (with port 0). `table` is the text of /proc/net/if_inet6.
+// These functions return the lifetime of each local IPv6 address (with port 0). `table` is the text
+// of /proc/net/if_inet6.
 std::map<Address, Lifetime> ParseLifetimes(const std::string& table);
 std::map<Address, Lifetime> ReadLifetimes();
 

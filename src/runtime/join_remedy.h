@@ -17,11 +17,12 @@ struct OwnAddresses {
   Address advertised;
 };
 
-// Refines the fix from WithJoinRemedy() using the agent's own addresses. If they explain the error,
-// the result has a `setting`.
+// Refines the suggested fix of a join error, using the agent's bound and advertised addresses. If
+// those addresses explain the error, the result's `setting` is "--advertise".
 Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& own);
 
-// Returns a fix for an agent that `peer` cannot reach, or "" if its addresses are not the cause.
+// Returns a suggested fix if this agent's bound or advertised address explains why `peer` cannot
+// reach the agent, or else an empty string.
 std::string RemedyForOwnAddresses(const OwnAddresses& own, const Address& peer);
 
 // "--bind IP:PORT", quoted for the shell.

@@ -13,7 +13,8 @@
 
 namespace muster::runtime {
 
-// Opens the two gossip sockets, and moves them to [::] when IPv6 is needed (README.md, rule 6).
+// Opens the UDP and TCP gossip sockets, and rebinds them to [::] when IPv6 is needed (README.md,
+// rule 6).
 class SocketBinder {
  public:
   // Driver::Config documents these settings.

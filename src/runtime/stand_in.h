@@ -36,7 +36,8 @@ class StandIn {
     std::string bytes;
   };
 
-  // Uses a copy of the descriptor `udp`. Without resources for that or a thread, it does nothing.
+  // Starts responding to pings on a duplicate of the socket `udp`. Does nothing if the duplicate or
+  // the thread cannot be created.
   StandIn(int udp, const core::Identity& identity, const seal::Credentials& credentials,
           uint64_t limit_ms = kLimitMs);
   ~StandIn() { Stop(); }

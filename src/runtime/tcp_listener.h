@@ -17,7 +17,7 @@ namespace muster::runtime {
 // releases a spare one, and spins on accept() forever if another thread takes it.
 class TcpListener {
  public:
-  // `fd` is non-blocking, and belongs to the callee.
+  // Receives each accepted connection. `fd` is non-blocking, and the callback must close it.
   using OnConnection = std::function<void(int fd, const Address& peer)>;
 
   ~TcpListener() { Close(); }
@@ -25,7 +25,8 @@ class TcpListener {
   // Starts listening. `taken_over` is -1, or an inherited socket that already listens at `address`.
   absl::Status Open(uv_loop_t* loop, const Address& address, int taken_over,
                     OnConnection on_connection);
-  // While it is paused, connections wait in the backlog.
+  // Stops or resumes accepting. While the listener is paused, connections wait in the listen
+  // backlog.
   void SetPaused(bool is_paused);
   void Close();
 

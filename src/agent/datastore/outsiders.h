@@ -21,7 +21,8 @@ class Outsiders {
   void TakeScan(TimePoint now, const store::PresenceScan& scan);
   // Removes the hosts that have become members since the last scan.
   void DropMembers();
-  // Summarizes the records that are still fresh at `now`. Sets only the datastore fields.
+  // Summarizes the datastore records of non-members that have not expired at `now`. Sets only the
+  // datastore fields of the result.
   standing::Sightings At(TimePoint now) const;
 
  private:

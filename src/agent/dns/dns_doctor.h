@@ -21,8 +21,10 @@ struct DnsCheckInput {
   dns::Settings settings;
   std::string own_name;
   Address own_address;
-  std::vector<std::string> not_carried = {};  // from NameTable::InvalidDnsNames()
-  std::vector<std::string> merged = {};       // from NameTable::CollidingDnsNames()
+  // The service and member names that are invalid in DNS.
+  std::vector<std::string> not_carried = {};
+  // The groups of services or members that share one DNS name.
+  std::vector<std::string> merged = {};
 };
 
 // Runs the DNS checks of `muster doctor`: whether the agent responds (`dns`), whether the system's
@@ -56,7 +58,7 @@ class DnsDoctor {
 
   uv_loop_t* const loop_;
   const Host host_;
-  runtime::Errands disk_;  // reads the files of the resolvers
+  runtime::Errands disk_;  // reads the resolver configuration files on another thread
   std::unique_ptr<Examination> examination_;
   bool is_closed_ = false;
 };

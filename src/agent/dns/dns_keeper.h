@@ -34,13 +34,14 @@ class DnsKeeper : public api::Dns {
   DnsKeeper(dns::Settings settings, Sources sources);
   ~DnsKeeper() override { Close(); }
 
-  // Fills the table and starts serving. See dns::Server::Open() for `taken_over`.
+  // Fills the name table and starts serving DNS. `taken_over` holds any sockets that were inherited
+  // in a restart.
   absl::Status Start(dns::Server::Sockets taken_over);
   // Call this for every event of the driver.
   void OnEvent(const core::Event& event);
   void Close();
 
-  // A restart uses these two methods to hand the sockets over to the new binary.
+  // A restart uses sockets() and SetPaused() to hand the DNS sockets over to the new binary.
   dns::Server::Sockets sockets() const { return server_.sockets(); }
   void SetPaused(bool is_paused) { server_.SetPaused(is_paused); }
 

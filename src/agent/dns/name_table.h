@@ -42,7 +42,8 @@ class NameTable : public dns::Names {
   // Applies a change of one member's services. Both sets must be sorted.
   void ChangeServices(const api::ServiceSet& before, const api::ServiceSet& after);
   void SetKept(const api::KeptServer& kept, bool is_listed);
-  // Ends a group of changes that readers see as one.
+  // Ends a batch of changes. If the member and service lists are current, it also stops serving the
+  // instances that have disappeared.
   void Settle();
   void SetListFreshness(Standing standing) { standing_ = std::move(standing); }
 
@@ -58,27 +59,28 @@ class NameTable : public dns::Names {
  private:
   struct Host {
     std::string name;  // in lower case
-    std::string mark;  // what follows the '~' in "name~1a2b"
+    std::string mark;  // the host ID prefix in a name such as "name~1a2b"
     Address address;
     std::string zone;
     Presence presence = Presence::kLive;
     bool is_answered = false;   // a query for the name without the '~' suffix returns this member
-    bool is_sole = false;       // such a query returns only this member
+    bool is_sole = false;       // no other member is returned for the name without '~'
     std::string spelling = {};  // the name in its original case
   };
-  // A response contains only the instances of the highest rank. Those that disappeared while the
-  // lists were possibly stale rank between kUnusable and kDraining, the most recent highest. An odd
-  // rank means that the instance is up or kept, or was when it disappeared.
+  // A DNS response contains only the service instances of the highest rank. Instances that
+  // disappeared while the member or service list was possibly stale rank between kUnusable and
+  // kDraining, the most recent highest. An odd rank means that the instance is up or has `is_kept`
+  // set, or that this was so when it disappeared.
   static constexpr uint64_t kUnusable = 0;
   static constexpr uint64_t kDraining = UINT64_MAX - 1;
   static constexpr uint64_t kUp = UINT64_MAX;
   struct Server {
     std::vector<std::string> tag_values;  // in lower case
     std::vector<std::string> plain_tags;  // the keys that have no value, in lower case
-    Address address;                      // the last known address of its member
-    std::string zone;                     // the last known zone of its member
+    Address address;                      // the last known address of the instance's host
+    std::string zone;                     // the last known zone of the instance's host
     api::ServiceStatus status = api::ServiceStatus::kDown;
-    bool is_shown = false;  // `muster services` lists it
+    bool is_shown = false;  // `muster services` lists this instance
     bool is_kept = false;
     uint16_t weight = 0;  // 0 if no weight is set
     uint64_t rank = kUnusable;
@@ -111,7 +113,8 @@ class NameTable : public dns::Names {
   void ResolveDuplicateNames(const std::string& name);
   void MakeRoom(size_t instances);
   Candidate CandidateOf(const Key& key, const Server& server) const;
-  // Fills `candidates_` with the best servers that have the tag.
+  // Fills `candidates_` with the highest-ranked instances that have `tag`, or any tags if it is
+  // empty.
   void Gather(const Servers& servers, std::string_view tag);
   void DropFarCandidates(dns::Reach reach);
   bool HasTagBelow(const Servers& servers, std::string_view tag) const;
@@ -129,7 +132,7 @@ class NameTable : public dns::Names {
   std::string own_zone_;
   dns::Reach::Family own_family_ = dns::Reach::Family::kV4;
   Standing standing_;
-  uint64_t group_ = 1;  // the number of the current group of changes
+  uint64_t group_ = 1;  // numbers the batches of changes; Settle() increments it
   size_t failed_ = 0;
   bool has_list_;  // a service list has been synchronized, now or before the restart
 };

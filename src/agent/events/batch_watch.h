@@ -21,7 +21,7 @@ namespace muster::agent {
 // finishes within the timeout, `on_late` is called.
 class BatchWatch {
  public:
-  // A position in the sequence of entries that this process has added.
+  // A position in the sequence of journal entries that this process has queued for writing.
   struct Mark {
     Sequence place;
     Sequence own;       // the sequence of the last local event up to this position
@@ -36,17 +36,20 @@ class BatchWatch {
   BatchWatch(uv_loop_t* loop, const std::string& folder, const store::JournalLimits& limits,
              uint64_t timeout_ms, EventBacklog* backlog, Hooks hooks);
 
-  // Call it for each entry of the backlog, and then Check().
+  // Records an entry that was queued for the journal. Call Check() after adding entries.
   void Add(const store::JournalEntry& entry, bool is_own);
   void Check();
 
-  // Both return the mark to pass to the matching End method. Set `may_copy` to false while the
-  // journal is failing, because the next start might not find the copy.
+  // Records the start of a journal write, and returns the mark to pass to EndBatch(). Set
+  // `may_copy` to false while the journal is failing, because the next start might not find entries
+  // that were copied to the pending file.
   Mark BeginBatch(const store::PendingFile::Link& link, bool may_copy);
-  Mark BeginMove();  // for archiving the journal, which also moves the pending file
+  // Suspends copying while the journal and the pending file are moved to an archive. Returns the
+  // mark to pass to EndMove().
+  Mark BeginMove();
   void EndBatch(const Mark& mark, bool is_written);
   void EndMove(const Mark& mark, bool is_written);
-  // Returns false if no copy is being written. Otherwise `then` runs when that has ended.
+  // If the pending file is being written, returns true and runs `then` after that write.
   bool AwaitCopy(std::function<void()> then);
   void Close();
 
@@ -62,10 +65,10 @@ class BatchWatch {
   PendingWriter pending_;
   runtime::Timer slow_timer_;
   runtime::Timer late_timer_;      // active while entries wait for a write that is in progress
-  store::PendingFile::Link link_;  // of the current batch
+  store::PendingFile::Link link_;  // ties the pending file to the journal write in progress
   Mark added_;
   Mark stored_;
-  bool copies_ = false;  // the current batch is slow
+  bool copies_ = false;  // the journal write is slow, so entries are copied to the pending file
   bool is_late_ = false;
   bool is_moving_ = false;
 };

@@ -23,7 +23,8 @@ class CarriedEvents {
   // Resends the events, and returns how many could not be sent. Call it within Driver::Command().
   size_t SendAgain(core::events::Port* port);
 
-  // Local readers have already received the events, so the resent copies are hidden from them.
+  // Returns whether HideCopies() still has resent events to filter out. Local readers must not see
+  // those, because they have already received the originals.
   bool awaits_copies() const { return !copies_.empty(); }
   std::vector<core::EventReport> HideCopies(std::vector<core::EventReport> reports,
                                             const HostId& self);

@@ -20,8 +20,8 @@ std::string RestoreCommand(const std::string& cluster);
 // Adds `id` to one of the sorted lists of PendingChange, unless it is already there.
 void InsertSorted(const HostId& id, std::vector<std::string>* ids);
 
-// Records which cluster the journal belongs to, and settles a change of the name at the start if no
-// other member is needed for that. ClusterBinding decides the other changes.
+// Records which cluster the journal belongs to. At startup, it completes any change of the cluster
+// name that needs no information from other members. ClusterBinding handles the other changes.
 class ClusterState {
  public:
   // Performs any restore or archiving that was requested before the restart. Construct this object
@@ -32,22 +32,25 @@ class ClusterState {
   // Returns a message for users about what the constructor did to the journal, or an empty string.
   const std::string& news() const { return news_; }
   bool is_restored_by_order() const { return is_restore_ordered_ && note_.restore.empty(); }
-  // Whether the operator's choice for the present name has yet to be carried out.
+  // Returns whether a `muster restart --cluster-data` choice for the current cluster name has yet
+  // to be applied.
   bool has_choice() const { return note_.choice.cluster == cluster_; }
   const store::JournalShelf& shelf() const { return shelf_; }
 
-  // Settles the change if the journal has nothing to protect. Returns whether the journal may have
-  // values from before the change. Blocks.
+  // Completes a change of the cluster name if the journal has no data that could leak into another
+  // cluster. Returns whether it may hold retained values from before the change. Blocks on disk
+  // I/O.
   bool Classify(const core::events::Start& start, bool lacks_past);
   void WithholdLocalEvents(core::events::Start* start) const;
   // Returns whether this host sent `event` under the current cluster name.
   bool IsOfPresentName(const UserEvent& event) const;
 
-  // These four methods do not write to disk; call SaveNote() or SaveLast() afterwards.
+  // Changes through note(), last(), NoteOutcome() and Settle() stay in memory until SaveNote() or
+  // SaveLast() is called.
   PendingChange& note() { return note_; }
   LastChange& last() { return last_; }
   void NoteOutcome(bool is_archived);
-  void Settle();  // the journal now belongs to the present name
+  void Settle();  // records that the journal belongs to the current cluster name
 
   void SaveNote() const { note_file_.Save(NoteText()); }
   void SaveLast() const { last_file_.Save(LastText()); }
@@ -55,7 +58,7 @@ class ClusterState {
   // Makes the next start restore the archived journal of `cluster`. An empty name cancels that.
   void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
   void OrderChoice(DataChoice choice, member::FolderWriter::Done done);
-  // Marks the archive as reviewed, which ends the warning about it.
+  // Marks the archived journal as reviewed, which clears the warning to the operator.
   void Acknowledge();
 
  private:

@@ -13,11 +13,13 @@ namespace muster::agent {
 // Returns the number from which this host counts its events after each start.
 uint64_t FirstEventNumber(const HostId& host);
 
-// The IDs that this agent may have issued. It detects a client that resumes with a foreign ID.
+// The event IDs that this agent may have issued. The range is used to detect a client that resumes
+// its stream with another agent's ID.
 struct EventIdRange {
   uint64_t first_number = 0;
   Sequence last_stored;  // the newest ID stored before this start
-  // The epochs of earlier runs that are known not to have counted from 0.
+  // The epochs of earlier agent processes that numbered events from FirstEventNumber(), rather than
+  // from 0 as versions before 0.12.0 did.
   std::set<uint64_t> high_epochs = {};
 
   // Call this for each event that was stored before this start.

@@ -16,8 +16,8 @@ namespace muster::agent {
 // wrong name is noticed, and can be corrected.
 class FormerPeers {
  public:
-  // Call it between Member::Open() and Member::Bind(). If the host has its previous name again, the
-  // identity gets its peers back. Blocks.
+  // Construct this between Member::Open() and Member::Bind(). If the host has returned to its
+  // previous cluster name, the peers saved under that name are restored. Blocks on disk I/O.
   FormerPeers(member::Member* member, bool has_cluster_setting);
 
   // Returns the previous cluster name. It is empty once the host has reached a member or has

@@ -29,13 +29,14 @@ class OriginSurvey {
   // Returns whether `id` is one of the hosts that identify this host's previous cluster.
   bool IsSameOrigin(const HostId& id) const;
   ownership::Contact::Known KnownAs(const HostId& id) const;
-  // Returns the replies, or nullopt while requests are outstanding. Sends a request to each member
-  // that has not been queried yet.
+  // Returns each running member's reply about which cluster its data came from, or nullopt while
+  // requests are outstanding. Queries the members that have not been queried yet.
   std::optional<std::vector<ownership::Contact>> Collect(core::events::Confinement* confinement);
   void Invite(const std::vector<HostId>& members) { Ask(members, true); }
-  // Makes the next Collect() query again the members that are not accepted yet.
+  // Discards the cached replies of members that may not receive this host's stored data yet, so
+  // that Collect() queries those members again.
   void ForgetUnaccepted();
-  // Asks the next accepted member whether the rename is complete.
+  // Queries one member, in round-robin order, for whether the cluster rename is complete.
   void Poll();
   // Discards all replies, including those still in flight.
   void Reset();

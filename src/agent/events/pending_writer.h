@@ -22,7 +22,7 @@ class PendingWriter {
       : file_(folder), bytes_max_(limits.bytes_max), worker_(loop) {}
 
   bool is_writing() const { return is_writing_; }
-  // False during a write, and from a failed write until the next OnJournalWritten().
+  // Returns false during a write, and from a failed write until the next OnJournalWritten().
   bool can_write() const { return !is_writing_ && !has_failed_; }
   // Writes the entries of the backlog that the file does not have yet. The backlog ends at `last`.
   // `done` runs later, on the loop.

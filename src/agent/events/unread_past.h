@@ -10,8 +10,9 @@
 
 namespace muster::agent {
 
-// Computes the startup gaps of an agent that could not read its journal. The node then acts as a
-// new member and skips all earlier events, so existing readers must receive gap entries for them.
+// Reports the events that an agent skips if it cannot read its journal at startup. The node then
+// acts as a new member and ignores all earlier events, so existing readers must receive gap
+// entries, which mark missed events.
 class UnreadPast {
  public:
   // All stream positions of this process are greater than `start`.

@@ -13,15 +13,15 @@
 
 namespace muster::agent {
 
-// Holds the callbacks of local clients that have sent an event and await the response. Each waits
-// for Release(), and for its receipts if it requested any. The response reports whether the event
-// has been stored by then.
+// Holds the callbacks of local clients that have sent an event and await the response. Each client
+// waits for Release(), and for any delivery confirmations (receipts) that it requested. The
+// response reports whether the event has been stored by then.
 class WaitingSenders {
  public:
   using Sent = api::UserEvents::Sent;
   using Done = std::function<void(const Sent&)>;
 
-  // `why_unsaved` returns the reason why events are not stored now. It is never empty.
+  // `why_unsaved` must return a non-empty reason why events are currently not being stored.
   explicit WaitingSenders(std::function<std::string()> why_unsaved)
       : why_unsaved_(std::move(why_unsaved)) {}
 
@@ -43,8 +43,9 @@ class WaitingSenders {
   const std::function<std::string()> why_unsaved_;
   Sequence stored_;
   Sequence released_;
-  std::deque<Sender> for_disk_;               // in the order of their sequences
-  LookupMap<uint64_t, Sender> for_receipts_;  // by request
+  std::deque<Sender> for_disk_;  // the clients that wait for the disk, in event order
+  // The clients that wait for delivery confirmations, by request ID.
+  LookupMap<uint64_t, Sender> for_receipts_;
 };
 
 }  // namespace muster::agent

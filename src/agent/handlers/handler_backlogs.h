@@ -16,7 +16,7 @@
 
 namespace muster::agent {
 
-// What a change of the handlers did with their waiting events, as lines for the operator.
+// Messages for the operator about the pending events of edited or removed handlers.
 struct BacklogReport {
   std::vector<std::string> notes;
   std::vector<std::string> warnings;
@@ -27,13 +27,13 @@ struct HandlerKey {
   std::string match;   // HandlerSettings::MatchText()
 };
 
-// If exactly one removed and one added handler have the same match, then it is one handler that
-// was edited. Returns the old cursor name for each such new one.
+// Returns a map from the new to the old cursor name of each edited handler. A handler counts as
+// edited if exactly one removed and one added handler have the same event filter (`match`).
 std::map<std::string, std::string> FindEditedHandlers(const std::vector<HandlerKey>& removed,
                                                       const std::vector<HandlerKey>& added);
 
-// Decides what happens to the events that wait for a handler when that is edited or removed. An
-// edited handler continues with them. Those of a removed handler are counted as lost.
+// Decides what happens to a handler's pending events when the configuration changes. An edited
+// handler keeps its pending events, whereas a removed handler's events are counted as lost.
 class HandlerBacklogs {
  public:
   // All pointers must outlive this object. `wake` must lead to a later call of Continue().
@@ -45,9 +45,11 @@ class HandlerBacklogs {
   // Call Continue() afterwards.
   void CheckCursors(const std::vector<const HandlerSettings*>& handlers, api::EventHub* hub);
 
-  // Returns whether both cursors exist and `to` is not ahead of `from`, so that it misses no event.
+  // Returns whether the cursors `to` and `from` exist and `to` is not ahead, so that a handler that
+  // switches to `to` misses no event.
   bool Covers(const std::string& to, const std::string& from) const;
-  // Gives the position of the cursor `from` to the handler `to`, and returns a note about it.
+  // Copies the position of the cursor `from` to the handler `to`. Returns a message for the
+  // operator.
   std::string CarryOver(const std::string& from, const HandlerSettings& to);
   // Counts a removed handler's lost events: those left in `reader`, plus `taken`. Returns a
   // warning, or an empty string if none is known to be lost. Continue() counts those still on disk.
@@ -70,7 +72,7 @@ class HandlerBacklogs {
     bool is_exact = true;
   };
 
-  // Returns true when the count is complete.
+  // Counts more of a removed handler's lost events. Returns true when all are counted.
   bool Advance(Count& count);
   void LogLoss(const Count& count);
 

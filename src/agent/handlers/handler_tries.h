@@ -35,12 +35,13 @@ class HandlerTries {
   // `folder` must outlive this object. If it is null, nothing is written.
   HandlerTries(uv_loop_t* loop, member::FolderWriter* folder) : folder_(folder), patience_(loop) {}
 
-  // Call it once, with the cursors of all handlers. Blocks, so call it before the loop runs.
+  // Reads the saved attempt counts. Call it once, with the cursor names of all handlers, and before
+  // the loop runs, because it blocks.
   std::map<std::string, Record> Load(const std::set<std::string>& cursors);
   void Save(const std::string& cursor, const Record& record);
   // Frees this handler's line in the file for reuse.
   void Forget(const std::string& cursor) { line_of_.erase(cursor); }
-  // `then` runs when all records are written, or the disk fails or hangs; maybe within the call.
+  // Runs `then`, possibly synchronously, once all records are written or the disk fails or hangs.
   void WhenSaved(std::function<void()> then);
 
  private:
@@ -51,8 +52,8 @@ class HandlerTries {
   void RunSavedCallbacks();
 
   member::FolderWriter* const folder_;
-  std::map<std::string, size_t> line_of_;    // by cursor
-  std::map<size_t, std::string> unwritten_;  // by line
+  std::map<std::string, size_t> line_of_;    // the line in the file for each cursor name
+  std::map<size_t, std::string> unwritten_;  // the text still to be written, by line number
   std::set<size_t> synced_;                  // the lines that this process has synced at least once
   bool is_writing_ = false;
   bool is_late_ = false;

@@ -31,7 +31,7 @@ class QueryHandlers : public member::QueryTaker {
   static constexpr size_t kOfOneHandlerMax = 6;
   static constexpr size_t kOfOneNameMax = 4;
 
-  // The JSON of a query, for the standard input of its program.
+  // Formats a query as JSON for the handler's standard input.
   using TextOf = std::function<std::string(const api::Queries::Incoming& query)>;
 
   // `loop` and `stats` must outlive this object.
@@ -44,9 +44,9 @@ class QueryHandlers : public member::QueryTaker {
   // Removes all handlers. Queries that were already accepted still get a response.
   void RemoveAll() { handlers_.clear(); }
   bool HasJobOf(const HandlerSettings* settings) const;
-  // Forgets the waiting queries and kills the programs, without a reply: first suspend the
-  // QueryHub, which tells the asking members. `stopped` runs when no program is left, maybe within
-  // the call.
+  // Discards the waiting queries and kills the handler processes without replying. Suspend the
+  // QueryHub first, because that notifies the querying members. `stopped` runs, possibly
+  // synchronously, when no process is left.
   void Stop(std::function<void()> stopped);
   bool is_idle() const;
 

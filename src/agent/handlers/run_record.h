@@ -34,15 +34,17 @@ class RunRecord {
  public:
   explicit RunRecord(runtime::Errands* disk) : disk_(disk) {}
 
-  // `key` and `value` name the event or the query in the log.
+  // Records the result of a handler's execution. `key` and `value` form the log field that
+  // identifies the event or query.
   void Note(const HandlerSettings& handler, std::string_view key, std::string_view value,
             const runtime::ProgramRun::Result& result);
 
   void Clear() { *this = RunRecord(disk_); }
 
-  const std::string& problem() const { return problem_; }        // empty after a success
-  const Error& sandbox_limit() const { return sandbox_limit_; }  // a possible cause
-  // Whether the program's file is still as it was at the last failure.
+  const std::string& problem() const { return problem_; }  // empty after a success
+  // Returns the systemd sandbox restriction, if any, that may have caused the last failure.
+  const Error& sandbox_limit() const { return sandbox_limit_; }
+  // Returns false if the handler's executable is known to have changed since the last failure.
   bool IsAbout(const ProgramFile& file) const;
 
  private:

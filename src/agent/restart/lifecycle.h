@@ -27,7 +27,7 @@ class Lifecycle {
    public:
     virtual ~Steps() = default;
 
-    // ---- A restart, in this order ----
+    // ---- The steps of a restart, in the order of their calls ----
     virtual void TryProgram(Tried tried) = 0;
     virtual void SaveIdentity(std::function<void(const absl::Status&)> saved) = 0;
     // Closes the API, but keeps its sockets.

@@ -9,13 +9,14 @@
 
 namespace muster::agent {
 
-// Both functions return at most member::kProblemsMax warnings, plus a count of the omitted ones.
+// Each function in this file returns at most member::kProblemsMax warnings, plus a count of the
+// omitted warnings.
 
 // A warning for each setting that is accepted, but certainly has no effect. `settings` must be the
 // valid result of `config`.
 std::vector<std::string> FindIneffectiveSettings(const Config& config, const Settings& settings);
 
-// A warning for each result of FindBrokenPrograms().
+// Formats a warning for each configured command that cannot run, as found by FindBrokenPrograms().
 std::vector<std::string> WarnOfBrokenPrograms(const std::vector<absl::Status>& broken);
 
 }  // namespace muster::agent

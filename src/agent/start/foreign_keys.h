@@ -18,11 +18,11 @@ enum class KeyScope : uint8_t {
 struct KeyHint {
   std::string equivalent;  // Muster's key; empty if there is none
   std::string fact;
-  std::string remedy;  // names the page of the manual
+  std::string remedy;  // the suggested fix, with a reference to the manual
 };
 
-// Ignores case, '-' and '_', because Consul also accepts spellings such as "TLSSkipVerify". Returns
-// nullopt for a key that neither program has.
+// Returns how to replace a Serf or Consul config key, or nullopt if `key` is not one. Ignores case,
+// '-' and '_', because Consul also accepts spellings such as "TLSSkipVerify".
 std::optional<KeyHint> FindKeyHint(KeyScope scope, std::string_view key);
 
 // The scope of the keys below `key`, if it holds service or health check definitions.

@@ -17,7 +17,7 @@ namespace muster::agent {
 struct Option {
   enum Shown : uint8_t {
     kAsTyped,  // `config show` prints the value in use only if none was given
-    kInUse,    // it always prints the value in use, such as an absolute path
+    kInUse,    // `config show` always prints the value in use, such as an absolute path
   };
 
   const char* flag;
@@ -33,7 +33,7 @@ struct Option {
 // Returns all options, in the order of the help text.
 std::span<const Option> AllOptions();
 
-// `muster sim` has these options, too.
+// The help texts of --profile and --tolerance, which the agent shares with `muster sim`.
 inline constexpr char kProfileHelp[] =
     "timing profile: local (a single rack), lan (most networks, default) or wan (links with short "
     "outages)";
@@ -44,12 +44,12 @@ inline constexpr char kToleranceHelp[] =
 // Formats a duration as flags accept it, such as "4s" or "250ms".
 std::string FlagText(Duration span);
 
-// The options with their defaults filled in. `settings` is the result of `config`. An agent with
-// these options behaves the same, except that the password of the datastore is hidden.
+// Returns `config` with its defaults filled in from `settings`, which must be resolved from it. The
+// result is an equivalent configuration, except that the datastore password is hidden.
 //
-// Some fields stay empty, because no text means the same as leaving the option out: join-timeout,
-// datastore with a datastore-file, key-file without such a file, the options of an API over TCP
-// or of DNS that is off, log-file, socket-group.
+// Options stay empty if no value is equivalent to omitting them: join-timeout, log-file,
+// socket-group, datastore if a datastore-file is used, key-file if there is no such file, and the
+// options of the TCP API or DNS if that listener is off.
 Config EffectiveConfig(const Config& config, const Settings& settings);
 
 // Returns the changed options that need a restart. Tags and the log level are not compared, because

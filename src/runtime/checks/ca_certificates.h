@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 
-// The CA certificates of a check, as text. Nothing here loads GnuTLS.
+// Reads and validates the PEM CA certificates of HTTPS health checks, without loading GnuTLS.
 
 namespace muster::runtime {
 

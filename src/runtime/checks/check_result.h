@@ -31,7 +31,7 @@ struct CheckResult {
   Error cause = {};              // set if the check itself diagnosed the failure
   Address dialed = {};           // the address that an HTTP or tcp:PORT check could not connect to
   bool lacks_datastore = false;  // MUSTER_DATASTORE was withheld from the command
-  uint8_t part = 0;              // which of CheckTarget::parts() has failed
+  uint8_t part = 0;              // the index of the failed check in CheckTarget::parts()
 };
 
 }  // namespace muster::runtime

@@ -26,8 +26,8 @@ struct WebHost {
 
   std::string name = {};  // in lower case; an IP address has no brackets
   bool is_ip = false;
-  Address address = {};   // the IP address, if it is one, and the port
-  std::string text = {};  // for the Host header
+  Address address = {};   // the port, and also the IP address if `is_ip` is true
+  std::string text = {};  // the value to send in the Host header
 };
 
 // The definition of a health check, as ParseCheck() returns it.
@@ -41,15 +41,18 @@ struct CheckTarget {
   bool has_own_address = false;
   CheckSource source = CheckSource::kConfigFile;
 
-  // The fields of this group apply only to kHttp.
+  // The fields from `has_tls` to `is_insecure` apply only to HTTP and HTTPS health checks.
   bool has_tls = false;
-  WebHost server = {};  // from a full URL; defaults to the address and port of the service
-  WebHost host = {};    // for the Host header and the certificate; defaults to `server`
+  // The server to connect to, if the check is a full URL. It defaults to the service's address.
+  WebHost server = {};
+  // The name for the Host header and for certificate verification. It defaults to `server`.
+  WebHost host = {};
   std::vector<int> statuses = {};  // the healthy statuses; 200 to 399 if empty
-  std::string ca = {};             // a path, or PEM text from the API; defaults to the system's CAs
+  // The CA file's path, or PEM text if set through the API. If empty, the system's CAs are used.
+  std::string ca = {};
   bool is_insecure = false;
 
-  // The timeout applies to all kinds. By default, it is derived from the check interval.
+  // The timeout for any kind of health check. By default, it is derived from the check interval.
   std::optional<Duration> timeout = {};
 
   uint16_t port = 0;                   // the PORT of tcp:PORT, or 0 to use the service's port
@@ -69,13 +72,13 @@ struct CheckTarget {
   static constexpr int kFailures = 3;
   static constexpr size_t kListMax = 8;
   static constexpr size_t kStatusesMax = 8;
-  static constexpr size_t kCaBytesMax = 4096;  // of a path, or of PEM text from the API
+  static constexpr size_t kCaBytesMax = 4096;  // the size limit of the `ca` path or PEM text
 };
 
-// Several checks are passed around and saved as one text, which is a JSON array of strings. Returns
-// its items. Any other text is the only item.
+// Splits a list of health checks, which is encoded as a JSON array of strings. If `text` is not
+// such an array, it is returned as the only item.
 std::vector<std::string> SplitChecks(std::string_view text);
-// Whether one of the checks is an exec: check.
+// Returns whether `text` is an exec: health check, or a list that contains one.
 bool RunsCommand(std::string_view text);
 
 // Reads "tcp", "tcp:PORT", "http:/PATH", "https:/PATH", a URL, "exec:COMMAND", "none", or a list.

@@ -37,7 +37,8 @@ class HttpProbe {
   void Start(const Address& service, Duration timeout, Done done);
   // Aborts the current attempt, if any. Its `done` is still called.
   void Stop() { Abort({CheckResult::Kind::kOther, "it was stopped"}); }
-  // After `done`, the rest of the response is discarded. This lowers the time limit for that.
+  // Lowers the time limit for reading and discarding the rest of the HTTP response, which continues
+  // after the result of the health check has been reported.
   void CloseWithin(Duration delay) { drain_.CloseWithin(static_cast<uint64_t>(delay.millis())); }
 
  private:
@@ -70,7 +71,7 @@ class HttpProbe {
   std::vector<Address> addresses_;
   size_t dialed_ = 0;
   CheckResult first_failure_;
-  std::optional<CheckResult> aborted_;  // replaces the result of the step
+  std::optional<CheckResult> aborted_;  // the result to report if the attempt was aborted
   Done done_;
 };
 

@@ -21,9 +21,10 @@ class ResponseDrain {
   explicit ResponseDrain(uv_loop_t* loop) : loop_(loop) {}
   ~ResponseDrain() { Close(); }
 
-  // Reads from a duplicate of `socket`, and sends `last_bytes` before it closes that.
+  // Starts discarding input from a duplicate of `socket`. `last_bytes`, such as a TLS close_notify
+  // record, is sent before the connection is closed.
   void Start(int socket, std::string last_bytes);
-  // Lowers the time limit of the present connection.
+  // Closes the connection after at most `delay_ms`, even if the response is incomplete.
   void CloseWithin(uint64_t delay_ms);
   void Close();
 

@@ -7,7 +7,7 @@
 #include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/check_target.h"
 
-// The blocking part of an HTTPS check. Call it only on a thread of TlsExchange.
+// The blocking steps of an HTTPS health check. Call these functions only on a TlsExchange thread.
 
 namespace muster::runtime {
 
@@ -20,17 +20,18 @@ struct TrustSource {
 // CA certificates as parsed by GnuTLS. Checks with the same TrustSource::version share them.
 struct Trust;
 
-// Fills `source`. Skips reading the CA file if `known` has its version; `known` can be null. It can
-// hang on a file, but calls nothing of GnuTLS.
+// Stores the health check's CA certificates in `source`. The CA file is not read if `known`, which
+// may be null, holds its current version. This can block on disk I/O, but never calls GnuTLS.
 CheckResult FindTrustSource(const CheckTarget& target, const Trust* known, TrustSource* source);
 
 // Loads GnuTLS, and sets `*trust` to the parsed certificates of `source`, cached if possible.
 CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
                       std::shared_ptr<const Trust>* trust);
 
-// Does the handshake with `host`, calls `established`, sends the request, and gives the result of
-// HttpAnswer. Only a shutdown() of the socket ends its waiting. `close_notify` gets the TLS
-// record that ends the session, which the caller sends after the rest of the response.
+// Performs the TLS handshake with `host`, calls `established`, sends `request`, and returns the
+// HTTP status or the failure. It has no timeout; call shutdown() on the socket to interrupt it.
+// `close_notify` receives the TLS record that ends the session, which the caller must send after
+// reading the rest of the response.
 CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost& host,
                            const Trust& trust, const std::string& request,
                            const std::function<void()>& established, std::string* close_notify);

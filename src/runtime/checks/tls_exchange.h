@@ -27,7 +27,8 @@ class TlsExchange {
   // Takes over the connected socket. `done` runs on the loop, and can run within Start() or Stop().
   void Start(int socket, const CheckTarget& target, const WebHost& host, std::string request,
              Done done);
-  // Ends the request. Before `done` runs, its thread has left GnuTLS: the process may then exit.
+  // Aborts the request. Its `done` callback runs only once the request's thread is outside GnuTLS,
+  // so that the process can then exit safely.
   void Stop();
   // Refines a timeout `result` if the request was stuck on the CA file or the handshake. `within`
   // is a message suffix such as " within 2s".

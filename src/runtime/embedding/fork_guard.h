@@ -11,9 +11,9 @@
 
 namespace muster::runtime {
 
-// Closes a member's sockets and its lock in each child of fork(). Otherwise the child would hold
-// them after a crash: the others would take the member for frozen, and it could not start again.
-// Use it on the loop's thread.
+// Closes a member's sockets and its lock file in each child of fork(). Otherwise a child would keep
+// them open after the parent crashes, so peers would consider the member frozen, and the member
+// could not start again. Use this class only on the loop's thread.
 class ForkGuard {
  public:
   ForkGuard();
@@ -43,7 +43,9 @@ class ForkGuard {
   int lock_ = -1;
   Address bound_;
   Handle<uv_prepare_t> each_turn_;
-  std::array<Descriptor, 3> held_;  // changes only under the lock of all guards
+  // The UDP socket, the TCP socket and the lock file. Writes need the mutex that all ForkGuards
+  // share.
+  std::array<Descriptor, 3> held_;
 };
 
 }  // namespace muster::runtime

@@ -41,8 +41,7 @@ class LoopThread {
     std::function<void(const Error& why)> on_end;
   };
 
-  // ---- On any other thread ----
-  // Starts the thread. After a success, call Join() before this object is destroyed.
+  // ---- Methods for threads other than the loop's ----
   absl::Status Start(Hooks hooks);
   // Runs `task` on the loop, and waits until it calls `done`, now or later. If the loop ends first,
   // returns the reason; the task then runs no more.
@@ -51,7 +50,7 @@ class LoopThread {
   // object and its hooks must never be destroyed.
   bool Join();
 
-  // ---- On the loop ----
+  // ---- Methods for the loop's thread ----
   uv_loop_t* loop() { return &loop_; }
   // Stops running tasks. The thread exits when the loop has drained.
   void Quit(const Error& why);

@@ -26,7 +26,7 @@ class Timer {
   void Start(uint64_t delay_ms, Action action) { Set(delay_ms, 0, &action); }
   void Repeat(uint64_t period_ms, Action action) { Set(period_ms, period_ms, &action); }
   void Stop();
-  // Stops for good: later starts do nothing. `closed` runs later, on the loop.
+  // Stops the timer permanently, so later starts do nothing. `closed` runs later, on the loop.
   void Close(Action closed = nullptr);
 
   bool is_active() const { return due_in_ms() != kNever; }

@@ -54,7 +54,7 @@ class Worker {
 
   std::mutex mutex_;  // guards the fields below
   std::condition_variable wake_;
-  std::array<std::deque<Job>, 2> waiting_;  // by Rank
+  std::array<std::deque<Job>, 2> waiting_;  // one job queue per priority (Rank)
   std::vector<Job> ended_;
   Handle<uv_async_t> has_ended_;  // closed while the worker is idle
   bool is_over_ = false;

@@ -15,12 +15,13 @@
 
 namespace muster::runtime {
 
-// A child process in a session of its own. Its group is killed if this process ends first. It
-// inherits none of our own descriptors.
+// A child process in its own session. Its process group is killed if the parent exits first. It
+// inherits no descriptors that the parent opened, except its standard streams.
 //
-// A thread starts it and waits for its end, so the loop never waits for a program's file. That
-// thread uses vfork(). fork() would wait for each thread that hangs in a page fault, and would hold
-// the locks of malloc() meanwhile. Only an undumpable process copies its memory for a child.
+// A helper thread spawns and reaps the child, so the loop never blocks on loading an executable.
+// The thread uses vfork(), because fork() would wait for any thread that hangs in a page fault,
+// while holding the locks of malloc(). The parent's memory is copied only if the parent is not
+// dumpable (PR_SET_DUMPABLE).
 class Child {
  public:
   // The parameters for spawning a process.
@@ -28,10 +29,12 @@ class Child {
     std::string path;
     std::vector<std::string> arguments;  // the first is the program's name
     std::vector<std::string> environment;
-    // Child closes these standard streams; stdout and stderr may be the same descriptor.
+    // The descriptors for stdin, stdout and stderr, which this class takes over and closes. The
+    // last two may be equal.
     std::array<int, 3> streams = {-1, -1, -1};
-    int error = 0;               // the errno, if the caller could not open a stream
-    bool kills_orphans = false;  // also kill the session if somebody else's signal ends the program
+    int error = 0;  // the errno, if the caller could not open a stream
+    // If true, the child's whole session is killed when any signal terminates the child.
+    bool kills_orphans = false;
   };
   // The exit status of a process, or the reason why it did not start.
   struct End {
@@ -42,7 +45,8 @@ class Child {
   };
   using Done = std::function<void(const End& end)>;
 
-  // `done` runs later, on the loop. It may start the next child, or destroy this object.
+  // Spawns the process. `done` runs later, on the loop, and may start the next child or destroy
+  // this object.
   void Start(uv_loop_t* loop, Order order, Done done);
   // Kills the child's session before `done` runs, even if the program is still being loaded. It
   // does nothing once the child has exited, so background processes that it left keep running.

@@ -8,14 +8,15 @@
 
 namespace muster::runtime {
 
-// Raises the limit to `wanted`, as far as the hard limit allows. Never lowers it. Call it before
-// the first thread.
+// Raises the soft descriptor limit to `wanted`, as far as the hard limit allows, and never lowers
+// it. Call this before starting any thread.
 void RaiseDescriptorLimit(size_t wanted);
 
-// Restores the original limit. Call it in a child, between vfork and exec.
+// Undoes RaiseDescriptorLimit(). Call it in a child, between vfork and exec.
 void UseFirstDescriptorLimit();
 
-// Runs `replace` under the original limit, so that a binary that it executes inherits that limit.
+// Runs `replace` with the descriptor limit that this process started with, so that a binary
+// executed by `replace` inherits that limit.
 void WithFirstDescriptorLimit(const std::function<void()>& replace);
 
 }  // namespace muster::runtime

@@ -17,8 +17,9 @@ void CloseOwnDescriptorsOnExec();
 // in a child, between vfork and exec.
 void CloseOwnDescriptors(int kept);
 
-// Warns that nothing reads the pipe that a background job has inherited. The warning goes to
-// standard error, unless a log was set before the second thread started.
+// Warns that a command's background job will receive SIGPIPE, because nothing reads its output. The
+// warning goes to standard error, or to the function passed to SetUnreadPipeLog(), which must be
+// set before any thread is started.
 void WarnOfUnreadPipe();
 void SetUnreadPipeLog(void (*log)(const char* detail));
 

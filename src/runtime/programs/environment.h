@@ -16,7 +16,7 @@ std::vector<std::string> WholeEnvironment();
 // they fail. A command still gets the variable if one of its `words` names it.
 std::vector<std::string> EnvironmentOfCommand(const std::vector<std::string>& words);
 
-// Whether EnvironmentOfCommand() withholds the variable from this command.
+// Returns whether EnvironmentOfCommand() withholds MUSTER_DATASTORE from the command `words`.
 bool WithholdsDatastore(const std::vector<std::string>& words);
 inline constexpr char kDatastoreWithheld[] =
     "MUSTER_DATASTORE contains a password, so a command inherits it only if the text of the "
