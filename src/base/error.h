@@ -24,7 +24,8 @@ struct Error {
   Error(const ErrorCode& cause, std::string what_text, std::string fact_text,
         std::string remedy_text);
 
-  // A status that was not made from an Error gets the general code of its kind, and no remedy.
+  // Converts a status to an Error. If the status was not made from an Error, the result has the
+  // generic code for its absl::StatusCode, and no suggested fix.
   static Error Of(const absl::Status& status);
   // The message of the resulting status is Line().
   operator absl::Status() const;  // NOLINT: implicit, so that functions can return an Error
@@ -38,7 +39,7 @@ struct Error {
   Error During(std::string what_failed) const;
   // Prefixes the message with "PLACE: ", for example a host or field name.
   Error At(std::string_view place) const;
-  // Sets the remedy only if the error has none.
+  // Sets `remedy`, the suggested fix, only if the error has none.
   Error OrTry(std::string fallback) const;
   Error WithRemedy(std::string instead) const;
   Error WithKind(absl::StatusCode instead) const;
@@ -49,10 +50,10 @@ struct Error {
 
   bool operator==(const Error&) const = default;
 
-  std::string code;  // ErrorCode::name; it can come from a newer agent
+  std::string code;  // an ErrorCode::name, possibly one that only a newer agent defines
   absl::StatusCode kind = absl::StatusCode::kOk;
-  std::string what;     // what failed; empty if the fact says it
-  std::string fact;     // why
+  std::string what;     // the operation that failed; empty if `fact` names it
+  std::string fact;     // why the operation failed
   std::string remedy;   // what to try; empty if none is known
   std::string setting;  // the flag or table of the config file that is at fault, if any
 };

@@ -6,7 +6,8 @@
 
 #include "src/base/error.h"
 
-// Links from messages to the manual. Everything is inline, so that it adds nothing to the library.
+// Builds the links from messages to the manual. These definitions are inline, so that they do not
+// increase the size of the embeddable library.
 
 namespace muster {
 
@@ -15,7 +16,7 @@ inline constexpr char kManualFolder[] = "/usr/share/doc/muster/manual/";
 // The prefix of the line that links an error message to the manual.
 inline constexpr char kManualLabel[] = "manual: ";
 
-// `page` can end with an anchor.
+// Returns "manual: PATH" for a page of the installed manual. `page` can end with "#anchor".
 inline std::string ManualLink(std::string_view page) {
   return std::string(kManualLabel) + kManualFolder + std::string(page);
 }
@@ -27,7 +28,7 @@ inline std::string ErrorLinkLine(const Error& error) {
       "",          "bad_parameter", "bad_setting", "bad_usage", "bad_value",   "busy",
       "conflict",  "damaged",       "failed",      "forbidden", "interrupted", "not_as_expected",
       "not_found", "timed_out",     "unavailable"};
-  // The code can come from the network.
+  // Validate the error code before printing it, because it can come from the network.
   const bool is_anchor =
       error.code.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
   if (!is_anchor || std::ranges::count(kWithoutLink, error.code) > 0) return "";

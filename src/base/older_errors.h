@@ -10,7 +10,8 @@
 
 namespace muster {
 
-// Parses "FACT; REMEDY", or a fact alone. All versions also send join rejections in this form.
+// Parses an error sentence of the form "CAUSE; FIX" or "CAUSE". Agents of all versions also send
+// join rejections in this form.
 Error ReadOlderError(const ErrorCode& code, std::string_view sentence);
 
 // Parses the `error` field of one address in the response to POST /v1/join.

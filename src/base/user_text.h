@@ -15,7 +15,7 @@ namespace muster {
 absl::StatusOr<std::string_view> UserText(std::string_view bytes);
 
 struct UserLine {
-  int number = 0;  // from 1
+  int number = 0;  // the line number, starting at 1
   std::string_view text;
 };
 

@@ -23,7 +23,7 @@ struct BurstCounts {
 // each kOffer event to HandleOffer().
 class Bursts {
  public:
-  static constexpr size_t kBatchMax = 1'000;  // as in the API
+  static constexpr size_t kBatchMax = 1'000;  // the most events per batch, as in the HTTP API
   static constexpr Duration kRetryEvery = Duration::Millis(2);
 
   // `disk_time` is how long a client waits for the response to a batch.
@@ -41,7 +41,7 @@ class Bursts {
 
  private:
   struct Burst {
-    uint32_t run = 0;  // SimHost::run() when the burst began
+    uint32_t run = 0;  // identifies the host's process (SimHost::run()) that began the burst
     std::vector<core::events::Draft> drafts;
     size_t taken = 0;
   };

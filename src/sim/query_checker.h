@@ -43,7 +43,8 @@ class QueryChecker {
     uint64_t true_boot = 0;  // the actual start time of the member's latest process
   };
   struct Member {
-    uint64_t boot = 0;  // in the table of the asking member, when the query began
+    // The member's start time, according to the querying member when the query began.
+    uint64_t boot = 0;
     bool has_taken = false;
     std::optional<QueryStatus> said = {};  // the status of the response that the member sent
     size_t bytes = 0;
@@ -51,7 +52,7 @@ class QueryChecker {
   };
   struct Query {
     HostId asker;
-    TimePoint until;  // by the clock of the asking host
+    TimePoint until;  // when the query times out, by the clock of the querying host
     size_t payload_bytes = 0;
     std::map<HostId, Member> members = {};
     size_t results = 0;
@@ -69,10 +70,10 @@ class QueryChecker {
   int count() const { return static_cast<int>(queries_.size()); }
   const Query& query(int number) const { return queries_.at(static_cast<size_t>(number)); }
 
-  // ---- The asking host; `local` is the time by its clock ----
-  int ObserveBegin(Query query);  // returns its number
+  // ---- Observations on the querying host; `local` is the time by that host's clock ----
+  int ObserveBegin(Query query);  // returns the number assigned to the query
   void ObserveCancel(int number) { At(number).is_over = true; }
-  // In these two methods, `number` is -1 if the report matches no open query of the host.
+  // In ObserveResult() and ObserveEnd(), `number` is -1 if the report matches no open query.
   void ObserveResult(TimePoint at, TimePoint local, int number, const core::QueryReport& report,
                      const Standing& standing);
   void ObserveEnd(TimePoint at, int number);
@@ -80,8 +81,7 @@ class QueryChecker {
   // the node while the query is open.
   void ObserveDeadline(TimePoint at, TimePoint local, int number, TimePoint next);
 
-  // ---- A host that is asked ----
-  // Records that a member accepted a query. Returns its number, or -1 after reporting a violation.
+  // ---- Observations on a queried host ----
   int ObserveTake(TimePoint at, const HostId& member, wire::Level level,
                   const core::QueryReport& report);
   void ObserveAnswer(int number, const HostId& member, const core::QueryResult& answer);

@@ -41,9 +41,10 @@ class UserQueries {
   UserQueries(World* world, Processes* processes, Checkers* checkers)
       : world_(*world), processes_(*processes), checker_(checkers) {}
 
-  // The host must run a core::Node. Returns -1 if it has too many queries open.
+  // Starts a query on `host`, which must run a core::Node. Returns the query number, or -1 if the
+  // host has too many queries open.
   int Ask(int host, QuerySpec order);
-  // Does nothing if the query is over, or its process has ended.
+  // Cancels a query, unless it is over or the process that sent it has ended.
   void Cancel(int query);
 
   // Returns whether the query has ended or was cancelled.
@@ -53,7 +54,7 @@ class UserQueries {
     return checker_.query(query).members.at(world_.hosts[host].disk().id);
   }
   QueryCounts counts(int query) const { return asked_.at(static_cast<size_t>(query)).counts; }
-  const QueryCounts& counts() const { return counts_; }  // of all queries
+  const QueryCounts& counts() const { return counts_; }  // the totals over all queries
 
   void HandleAnswer(const SimEvent& event);
 
@@ -71,7 +72,7 @@ class UserQueries {
   };
   struct Taken {
     int query = 0;    // the query number, or kQuestion for an internal request
-    uint64_t id = 0;  // the id on the responding node
+    uint64_t id = 0;  // the id of the query or request on the responding node
     ResponderBehavior conduct = {};
   };
 

@@ -24,11 +24,11 @@ namespace muster::core::asking {
 class OpenQuery {
  public:
   // The minimum number of attempts per member within the query's timeout, unless round trips are
-  // too long. At 30% packet loss, all of them fail once in 10^11 times.
+  // too long. At 30% packet loss, the probability that every attempt fails is about 10^-11.
   static constexpr int64_t kTriesMin = 40;
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
-  // `ref` holds the lane and number that the owner has assigned to this query.
+  // `ref` identifies this query in all of its messages. The caller assigns it.
   OpenQuery(const GuestTools& tools, QuerySender* mailer, const QueryRef& ref, Query query);
 
   uint64_t id() const { return id_; }
@@ -41,14 +41,14 @@ class OpenQuery {
   // Sends the request to the next member that is due, and returns false if there is none.
   // `hop_time` is the minimum retransmission timeout.
   bool SendRequest(Duration hop_time);
-  // Sends or requests one member's next batch. Returns its number of fragments, or 0 if no member
-  // is waiting.
+  // Sends a batch of query fragments to the next waiting member, or requests a batch of its
+  // response fragments. Returns the number of fragments, or 0 if no member is waiting.
   size_t SendBatch(Duration hop_time);
   TimePoint next_request() const { return due_.next(); }
   bool has_batch() const { return !line_.empty(); }
   size_t pieces_under_way() const { return pieces_; }
 
-  // When End() is due.
+  // Returns when to call End(): at the timeout, or immediately once every member has a result.
   TimePoint end() const { return open_ == 0 ? began_ : until_; }
   // Reports the last known status of each member that has no result yet, and then kEnd.
   void End();

@@ -55,7 +55,7 @@ class Queries : public QueryPort {
   Responder responder_;
   std::array<std::unique_ptr<OpenQuery>, kQueriesMax> lanes_;
   size_t open_ = 0;
-  size_t turn_ = 0;  // the lane that sends next
+  size_t turn_ = 0;  // the index in `lanes_` of the query that sends next
   uint64_t last_number_ = 0;
 };
 

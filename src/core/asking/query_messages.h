@@ -19,7 +19,8 @@ struct QueryRef {
   // with each query, so that receivers can detect duplicates.
   uint64_t lane = 0;
   uint64_t number = 0;
-  // A timestamp that the response echoes. It is 0 unless a message needs or is such a response.
+  // The send time of a request, which the response echoes to measure the round-trip time. It is 0
+  // in messages that neither need nor carry such an echo.
   uint64_t stamp = 0;
 
   template <typename Fields>
@@ -30,7 +31,7 @@ struct QueryRef {
   }
 };
 
-// ---- From the asking member ----
+// ---- Messages from the querying member ----
 
 // Starts a query on the receiver. A repeated request polls for its progress.
 struct Request {
@@ -63,7 +64,7 @@ struct Fetch {
   }
 };
 
-// ---- From a member that is asked ----
+// ---- Messages from a queried member ----
 
 // Reports why the response is not available yet.
 struct Progress {
@@ -71,8 +72,8 @@ struct Progress {
   enum Stage : uint8_t { kRunning, kReceiving, kBusy, kOtherRun };
   QueryRef ref;
   uint8_t stage = kRunning;
-  FragmentedPayload::Pieces missing =
-      {};  // for kReceiving: the query fragments that are still needed
+  // For kReceiving: the query fragments that are still needed.
+  FragmentedPayload::Pieces missing = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -100,9 +101,9 @@ struct Reply {
   }
 };
 
-// ---- In both directions ----
+// ---- Messages that are sent in both directions ----
 
-// One fragment of a query or response. Only the last fragment of a batch has a stamp.
+// One fragment of a query or response. QueryRef::stamp is set only in the last fragment of a batch.
 template <uint8_t Kind>
 struct Piece {
   static constexpr uint8_t kKind = Kind;

@@ -19,8 +19,8 @@ inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // per payload or r
 inline constexpr size_t kQueryLabelBytesMax = 256;           // per name or error detail
 inline constexpr size_t kQueriesMax = 16;                    // concurrent outgoing queries
 inline constexpr Duration kQueryTimeMax = Duration::Seconds(600);
-// A short response fits one datagram and is always accepted. The longer responses to a query share
-// kLongAnswersBytesMax.
+// A response of up to kShortAnswerBytesMax fits one datagram and is always accepted. The total size
+// of the longer responses to one query is limited to kLongAnswersBytesMax.
 inline constexpr size_t kShortAnswerBytesMax = 800;
 inline constexpr size_t kLongAnswersBytesMax = size_t{16} * 1024 * 1024;
 // The memory limit for incoming queries. Each pending one reserves space for the largest response.
@@ -33,7 +33,7 @@ struct Query {
   Duration timeout;
 };
 
-// The memory that queries take in the node.
+// The memory that a node uses for outgoing (`asking`) and incoming (`answering`) queries.
 struct QueryBytes {
   size_t asking = 0;
   size_t answering = 0;  // at most kAnsweringBytesMax

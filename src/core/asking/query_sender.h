@@ -33,7 +33,8 @@ class QuerySender {
     }
   }
 
-  // Sends up to kBatchMax of the `wanted` fragments. Only the last one carries the stamp.
+  // Sends up to kBatchMax of the `wanted` fragments. Only the last one carries the timestamp
+  // `ref.stamp`, which tells the receiver that the batch has ended.
   template <typename Message>
   void SendBatch(const HostId& to, const QueryRef& ref, const FragmentedPayload& parcel,
                  const FragmentedPayload::Pieces& wanted) {

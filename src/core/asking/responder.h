@@ -22,9 +22,11 @@ namespace muster::core::asking {
 // evict one. Retries are left to the querying member. The owner must call Run() at next().
 class Responder {
  public:
-  // How long a lane is kept after its last query expires. No network delays a datagram that long.
+  // How long the number of an expired query is kept to detect duplicates. No network delays a
+  // datagram that long.
   static constexpr Duration kMemory = Duration::Seconds(120);
-  static constexpr size_t kLaneBytes = 320;  // memory per lane, including index entries
+  // The memory used by one entry of `lanes_`, including its index entries.
+  static constexpr size_t kLaneBytes = 320;
 
   Responder(const GuestTools& tools, QuerySender* mailer) : turn_(tools.turn), mailer_(*mailer) {}
 
@@ -39,7 +41,7 @@ class Responder {
   void Check() const;
 
  private:
-  using Key = std::pair<HostId, uint64_t>;  // the asking member, and its lane
+  using Key = std::pair<HostId, uint64_t>;  // the querying member and its QueryRef::lane
   enum class Stage : uint8_t { kOver, kReceiving, kRunning, kAnswered };
   struct Lane {
     Stage stage = Stage::kOver;
@@ -53,7 +55,7 @@ class Responder {
     size_t bytes() const;
   };
 
-  // Null unless `ref` names the query that the lane has now.
+  // Returns the state of the query `ref`, or null if it is unknown or a newer query replaced it.
   Lane* Find(const HostId& from, const QueryRef& ref);
   // Accepts a new query. Returns null if that would exceed the memory limit.
   Lane* Take(const Key& key, const Request& request);
@@ -65,8 +67,9 @@ class Responder {
   Turn& turn_;
   QuerySender& mailer_;
   std::map<Key, Lane> lanes_;
-  LookupMap<uint64_t, Key> running_;  // by id
-  DeadlineHeap<Key> ends_;            // when each query expires, and later its lane
+  LookupMap<uint64_t, Key> running_;  // queries that await Answer(), by QueryReport::id
+  // When each query times out or, after the timeout, when its entry in `lanes_` is erased.
+  DeadlineHeap<Key> ends_;
   size_t bytes_ = 0;
 };
 

@@ -25,10 +25,10 @@ struct QueryResult {
     kSilent,     // the member never responded
     kBusy,       // the member had too many incoming queries
     kRunning,    // the member had accepted the query, but not finished it
-    kInTransit,  // a part of the payload, or of the answer, was still on its way
+    kInTransit,  // the query or its response was only partly transferred
   };
   Status status = Status::kAnswered;
-  std::string data = {};    // kAnswered, kFailed: any bytes
+  std::string data = {};    // for kAnswered and kFailed: the response, which may be binary
   std::string detail = {};  // kFailed: a human-readable reason
   uint32_t exit_code = 0;   // kFailed: the handler's exit code, or 0 if it has none
 };
@@ -36,18 +36,18 @@ struct QueryResult {
 // A notification about a query, from a node to its driver (../asking/query_port.h).
 struct QueryReport {
   enum class Kind : uint8_t {
-    kQuery,   // `member` asks; answer with QueryPort::Answer(id, ...)
-    kOver,    // nobody waits for the answer to the query `id` any more
+    kQuery,   // `member` sent a query; respond with QueryPort::Answer(id, ...)
+    kOver,    // the incoming query `id` no longer needs a response
     kResult,  // our query `id` has its result for `member`
     kEnd,     // our query `id` has all its results
   };
   Kind kind = Kind::kQuery;
   uint64_t id = 0;  // unique among the incoming and outgoing queries of this process
   HostId member = HostId();
-  std::string name = {};          // kQuery
-  std::string payload = {};       // kQuery
-  TimePoint until = TimePoint();  // kQuery: when the query times out
-  QueryResult result = {};        // kResult
+  std::string name = {};          // for kQuery: the name of the query
+  std::string payload = {};       // for kQuery: the input for the handler
+  TimePoint until = TimePoint();  // for kQuery: when the query times out
+  QueryResult result = {};        // for kResult: the outcome at `member`
 
   void AddTo(Digest* digest) const {
     for (const uint64_t value :

@@ -22,8 +22,8 @@ namespace muster::core {
 // challenge over TCP. The node must call BeginCall() before it processes each input.
 class Sources : public Part {
  public:
-  // These limit the connections that forged datagrams can cause: kChallengesMax within
-  // kChallengeFor, and one per member.
+  // Verifying a source address (a "challenge") opens a TCP connection. To limit the cost of forged
+  // datagrams, at most kChallengesMax are pending, one per member, each for up to kChallengeFor.
   static constexpr size_t kChallengesMax = 64;
   static constexpr Duration kChallengeFor = Duration::Seconds(2);
 
@@ -37,9 +37,11 @@ class Sources : public Part {
   // Handles a datagram from an unverified address by challenging its alleged sender. If the
   // datagram completes a challenge, returns the datagram that was held back meanwhile, if any.
   std::string OnUnknown(const Address& from, const wire::Packet& packet, std::string_view bytes);
-  // Responds to a pull request that arrived over TCP, if it is a challenge.
+  // If this request, received over TCP, is a peer's challenge to verify our source address, echoes
+  // its sequence number in a datagram.
   void OnPull(const wire::Packet& pull);
-  // A stream whose opener has proved to be a member counts as coming from that member's address.
+  // If the stream is authenticated as coming from a member, sets the stream's peer address to that
+  // member's advertised address.
   void OnFrame(StreamId stream, const wire::StreamMessage& frame);
 
   // Where to send datagrams for this advertised address.

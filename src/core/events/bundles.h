@@ -21,7 +21,8 @@ inline bool IsBundle(const UserEvent& event) { return !event.is_readable() && ev
 // Returns an upper bound for the encoded size of the event in a bundle.
 inline size_t BytesInBundle(const UserEvent& event) { return event.bytes() + 24; }
 
-// `events` must be non-empty, consecutive within one epoch, and fit into kBundleBytesMax.
+// Packs `events` into a single event. They must be non-empty, have consecutive sequence numbers
+// within one epoch, and fit into kBundleBytesMax.
 UserEventRef Bundle(std::span<const UserEventRef> events);
 // Returns the events of a bundle, or an empty vector if it is malformed.
 std::vector<UserEventRef> Unbundle(const UserEvent& bundle);

@@ -24,13 +24,14 @@ namespace muster::core::events {
 // must send a request to TakeAsk() at ask_at(), and call Run() at complete_at().
 class CatchUp {
  public:
-  // A peer is queried after this many probe periods without a match or other progress. That is
-  // needed because probes over TCP carry no digests.
+  // After this many probe periods without evidence of being up to date, this member queries a peer.
+  // That is needed because probes over TCP carry no digest (checksum) of the peer's events.
   static constexpr int64_t kPeriodsUntilAsk = 5;
   // This long after a join, all reachable members are expected to be in the member list.
   static constexpr Duration kDiscoveryTime = Duration::Seconds(10);
-  // If no peer reports a complete set, all peers must be matched, or kSample of them if there are
-  // more than kFewPeers. A sample of 64 would slow down the start of 128 agents by a tenth.
+  // Unless a peer reports that its data is complete, a joining member synchronizes with all peers,
+  // or with kSample of them if there are more than kFewPeers. A sample of 64 would slow down the
+  // start of 128 agents by a tenth.
   static constexpr size_t kFewPeers = 64;
   static constexpr size_t kSample = 24;
   // The first request timeout after a join. It doubles up to one probe period.
@@ -40,7 +41,8 @@ class CatchUp {
   static constexpr size_t kFastMatches = 4;
   static constexpr int kTriesPerPeer = 5;
 
-  // `values_outlive_holders` is false for services, which end with their member.
+  // `values_outlive_holders` is true if a value stays valid after the member that holds it is gone.
+  // It is false for service registrations.
   CatchUp(const Turn& turn, const View& view, bool values_outlive_holders)
       : turn_(turn), view_(view), values_outlive_holders_(values_outlive_holders) {}
 
@@ -48,18 +50,19 @@ class CatchUp {
   // Returns whether the data is synchronized enough to serve to users. During the initial
   // synchronization, a new member can make this false again.
   bool is_whole() const;
-  // Returns whether the initial synchronization has ended with no value missing, so that a peer
-  // only needs to match this member.
+  // Returns whether the initial synchronization has ended with no value missing. A joining peer
+  // then needs to synchronize only with this member.
   bool is_complete() const { return is_current() && sync_.is_final && missing_.empty(); }
 
   void OnMember(const HostId& id);
   void OnAsk(const HostId& peer);
-  // Returns whether to process a mark list from `peer`. Lists carry no page number, so the initial
-  // synchronization accepts them only from the peer that was queried last.
+  // Returns whether to process a page of the version vector of `peer`. Pages are not numbered, so
+  // the initial synchronization accepts them only from the peer that was queried last.
   bool Accepts(const HostId& peer) const;
 
   void OnMatch(const HostId& peer);
-  // For each list of an audit, call BeginList, Owe for each mark that we lack, and EndList.
+  // For each received page of a peer's version vector, call BeginList(), then Owe() for each entry
+  // that is ahead of ours, and then EndList().
   void BeginList(const HostId& peer, bool is_first, bool is_peer_complete);
   void Owe(const Mark& mark);
   void EndList(bool is_last);
@@ -68,10 +71,10 @@ class CatchUp {
     evidence_at_ = progress_at_ = turn_.now;
     unanswered_ = 0;
   }
-  // Call this when the local mark of a sender or key has advanced.
+  // Call this when the local version vector entry of `subject` (a sender or key) has advanced.
   void OnMark(const HostId& subject, const Sequence& latest);
 
-  // Returns when to query a peer, unless regular traffic produces a match first.
+  // Returns when to query a peer, unless regular traffic first shows that we are up to date.
   TimePoint ask_at() const;
   // Returns the peer to ask now, or null if there is none.
   const MemberView* TakeAsk();
@@ -89,20 +92,22 @@ class CatchUp {
     uint64_t boot;
     friend bool operator==(const Process&, const Process&) = default;
   };
-  // The state of the initial synchronization, which restarts whenever Proofs::met_at changes.
+  // The state of the initial synchronization, which restarts when this member gets its first peer
+  // or joins members that it did not know (Proofs::met_at).
   struct Sync {
     TimePoint met_at = TimePoint::Never();
     bool is_final = false;
     bool has_matched = false;
-    bool is_next_due = false;       // the last peer asked is matched
-    HostId asked = {};              // the last peer asked
-    std::set<HostId> matched = {};  // only members that are up
+    bool is_next_due = false;       // we have caught up with `asked`, so query the next peer
+    HostId asked = {};              // the peer that was queried last
+    std::set<HostId> matched = {};  // the live peers that we have caught up with
   };
   struct Audit {
     Process peer;
-    bool is_peer_complete;  // as reported in the peer's first list
+    bool is_peer_complete;  // whether the peer reported that its own data is complete
     bool is_listed;
-    LookupMap<HostId, Sequence> owed;  // marks that we have yet to reach, by subject
+    // The peer's version vector entries that are still ahead of ours, by sender or key.
+    LookupMap<HostId, Sequence> owed;
   };
   struct MissingValue {
     Sequence rank;
@@ -113,12 +118,13 @@ class CatchUp {
   void RestartSyncIfStale();
   void Finish();
   bool NeedsMatch(const HostId& peer) const;
-  // The member that has admitted this one, if it is up and not matched yet.
+  // Returns the peer that accepted our join, if it is up and we have yet to synchronize with it.
+  // Otherwise returns null.
   const MemberView* UnmatchedSponsor() const;
   const MemberView* NextUnmatched();
   // Returns the next live member in round-robin order, or null if there is none.
   const MemberView* NextPeer(bool only_unmatched = false);
-  // Whether a live process has listed marks that we have not reached.
+  // Returns whether a peer that is still running has listed events or values that we still lack.
   bool HasMissingMarks() const;
   bool IsAlive(const HostId& id) const;
 
@@ -128,13 +134,14 @@ class CatchUp {
   TimePoint evidence_at_;
   Sync sync_;
   std::optional<Audit> audit_;
-  // The values that an initial synchronization has not received, by subject. They outlast audits.
+  // The retained values that peers listed during an initial synchronization, but that have not
+  // arrived, by key id. Entries are kept when a comparison with another peer begins.
   std::map<HostId, MissingValue> missing_;
 
   // The positions of NextPeer(false) and NextPeer(true) in the member table.
   size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};
   TimePoint asked_at_;
-  TimePoint progress_at_;  // when an audit or a transfer last advanced
+  TimePoint progress_at_;  // when a comparison with a peer or a bulk transfer last advanced
   int unanswered_ = 0;
 };
 

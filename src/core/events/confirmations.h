@@ -24,21 +24,23 @@ namespace muster::core::events {
 // call Run() at next().
 class Confirmations {
  public:
-  static constexpr size_t kAtOnce = 64;  // outstanding polls
+  static constexpr size_t kAtOnce = 64;  // the number of members that are polled concurrently
   static constexpr int kRoundsInShare = 4;
-  static constexpr int kWaitsMax = 8;  // the longest pause between polling passes, in hop times
+  // The longest pause before unconfirmed members are polled again, in retransmission timeouts.
+  static constexpr int kWaitsMax = 8;
 
   Confirmations(Turn* turn, const View& view, Mailer* mailer, Roster* roster, History* history)
       : turn_(*turn), view_(view), mailer_(*mailer), roster_(*roster), history_(*history) {}
 
   // Returns whether the versions of all members support confirmations.
   bool is_possible() const { return view_.table().level() >= wire::Level::kFourth; }
-  // See Port::SetBehind().
+  // Records whether this host has a backlog of events to write. While it does, it confirms no
+  // events, which slows down all senders.
   void set_behind(bool is_behind) { is_behind_ = is_behind; }
   bool is_behind() const { return is_behind_; }
   // Call this for each local event that is sent.
   void Count(const UserEvent& event);
-  // Requests a round regardless of the volume sent, because a send was just rejected.
+  // Requests a polling round even if few events were sent. Call it when a send was rejected.
   void Hurry() { is_due_ = true; }
   void OnPosition(const Source& source, const Position& position);
 
@@ -52,7 +54,7 @@ class Confirmations {
   };
   bool must_begin() const;
   void Begin();
-  // Polls the next members of this pass.
+  // Asks the next `count` unconfirmed members whether they have received the event `goal_`.
   void Ask(size_t count);
   void End();
 
@@ -63,18 +65,18 @@ class Confirmations {
   History& history_;
   bool is_behind_ = false;
   Mark left_;  // the last local event that was sent
-  // The volume sent since `counted_at_`. Each round resets it.
+  // The events and bytes sent since `counted_at_`. Each polling round resets these counters.
   size_t events_ = 0;
   size_t bytes_ = 0;
   TimePoint counted_at_;
   bool is_due_ = false;
 
-  Mark goal_;               // the event that this round confirms
+  Mark goal_;               // the event that members must confirm in this polling round
   std::vector<Open> open_;  // the members to poll, sorted by id
   size_t missing_ = 0;      // entries of `open_` that have not confirmed
   size_t asked_ = 0;        // the index in `open_` of the next member to poll
   int waits_ = 1;
-  TimePoint ask_at_ = TimePoint::Never();  // Never() between rounds
+  TimePoint ask_at_ = TimePoint::Never();  // when to poll next; Never() between polling rounds
 };
 
 }  // namespace muster::core::events

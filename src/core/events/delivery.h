@@ -30,13 +30,15 @@ class Branches {
         mark_keeper_(*mark_keeper),
         stats_(*stats) {}
 
-  // Records the sender's current position as the end of a branch that `epoch` has abandoned.
+  // Call this when `sender` was restored from a backup and continues in `epoch`. Records the last
+  // event that we have of its abandoned branch (the events sent between backup and restore).
   void KeepBranch(const HostId& sender, uint64_t epoch);
-  // Adopts a peer's higher mark for a branch, and reports the missed events as a gap. Returns false
-  // and does nothing if this member has not reached the fork yet.
+  // Handles a peer that has more of the events that a sender abandoned in a restore, by reporting
+  // them as a gap. Returns false and does nothing if no event from after the restore is known yet.
   bool TakeBranch(const Fork& fork, const Mark& branch);
-  // Records a branch on behalf of a peer that pulls from it, if the history has evicted the first
-  // event after the fork. That peer could not detect the fork itself.
+  // Detects a request from a peer whose last event is one that we abandoned in a restore from a
+  // backup. Records that branch if our first event after the restore has been evicted, because the
+  // peer then cannot detect the restore itself.
   void OnPull(const Pull& pull);
 
  private:
@@ -65,17 +67,17 @@ class Delivery {
     Branches& branches;
     Stats& stats;
   };
-  // See Start::only_values.
+  // If `only_values` is true, only the newest value of each key is delivered, in no fixed order.
   Delivery(const GuestTools& tools, bool only_values, const Parts& parts)
       : tools_(tools), only_values_(only_values), parts_(parts) {}
 
   // Processes a fully reassembled event from `source`, which may be out of order.
   void Take(const UserEventRef& event, const Source& source, bool is_of_burst = false);
-  // Compares a peer's marks with ours, and requests the missing events and values. Returns whether
-  // any of the marks was new to this member.
+  // Compares a peer's version vector entries with ours, and requests the missing events and values.
+  // Returns whether any entry was new to this member.
   bool WantLacking(const Source& source, const std::vector<Mark>& marks);
   void OnNone(const Source& source, const None& none);
-  // Advances the sender's mark to this event.
+  // Advances the sender's version vector entry to this event.
   void Move(const UserEvent& event);
   // Returns the latest sequence of a sender or key. For the local member, it includes events that
   // are accepted but not yet sent.

@@ -15,7 +15,7 @@ namespace muster::core::events {
 
 struct Fork {
   uint64_t sender_half = 0;  // HostId::hi of the sender
-  uint64_t epoch = 0;        // the epoch of the first event after the fork
+  uint64_t epoch = 0;        // the epoch of the sender's first event after the restore
 
   friend bool operator==(const Fork&, const Fork&) = default;
 };

@@ -13,9 +13,10 @@
 
 namespace muster::core::events {
 
-// Wraps Events so that stored events do not leak into another cluster. While confined, it suspends
-// all event traffic if a live member has not been admitted, or if the member list is incomplete.
-// Start::confinement must not be null; it receives the interface that controls the gate.
+// Wraps Events so that stored events do not leak into another cluster. Between Confine() and
+// Lift(), it suspends all event traffic while the member list is incomplete or has a live member
+// that was not passed to Admit(). The constructor stores `this` in `*start.confinement`, so that
+// pointer must not be null.
 class GatedEvents : public Guest, public Port, public Confinement {
  public:
   GatedEvents(const GuestTools& tools, const Start& start);

@@ -31,10 +31,12 @@ class Handoff {
   void OnDigest(uint32_t digest);
   void OnMarks(const std::vector<Mark>& marks);
 
-  // Starts to poll the peers in turn. A peer fetches what it lacks, and reports its position.
+  // Starts to poll the peers in turn. A polled peer fetches the local events that it lacks, and
+  // reports the last one that it has.
   void Drain() { poll_at_ = turn_.now; }
   bool is_draining() const { return !poll_at_.is_never(); }
-  // Call it before responding to a pull of this member's events.
+  // Call this before responding to a request for local events. If polling over UDP has not
+  // succeeded, the response is then also sent over TCP.
   void OnPull(const Address& from);
 
   TimePoint next() const { return has_undelivered() ? poll_at_ : TimePoint::Never(); }

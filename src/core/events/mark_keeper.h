@@ -20,11 +20,12 @@ namespace muster::core::events {
 // member's value expires with that member, so that no removal has to be sent (SCALE.md).
 class MarkKeeper {
  public:
-  // How long a dead member's value is still synchronized, and an unknown member's value is kept.
+  // How long a per-member value, such as a service list, is still synchronized after its member has
+  // failed or left. The value of an unknown member is also kept for this long.
   static constexpr Duration kGrace = Duration::Seconds(600);
   static constexpr size_t kAtOnce = 1024;
 
-  // Restores the marks of the senders in `start`.
+  // Restores the version vector from `start.senders`.
   MarkKeeper(const GuestTools& tools, const Start& start, MarkTable* marks, History* history,
              Retained* retained, Checks* checks);
 
@@ -48,25 +49,27 @@ class MarkKeeper {
   static constexpr Duration kForgetEvery = Duration::Seconds(3600);
 
   void OnValue(const HostId& subject);
-  // Includes the value in digests or excludes it, depending on the state of its member. Returns
-  // true if the value can be dropped.
+  // Includes a per-member value in the checksums that peers compare, or excludes it, depending on
+  // the state of its member. Returns true if the value can be dropped.
   bool Review(const HostId& subject);
   void Drop(const HostId& subject);
   void Forget();
 
   GuestTools tools_;
-  const std::string_view name_;  // Start::member_values
+  const std::string_view name_;  // the event name of per-member values, or empty
   const TimePoint begins_;       // a new member skips events from before this time
   MarkTable& marks_;
   History& history_;
   Retained& retained_;
   Checks& checks_;
   bool is_on_ = tools_.view.table().level() >= wire::Level::kFifth;
-  bool has_older_member_ = false;   // a member below level 6 may still expire tombstones
-  DeadlineHeap<HostId> due_;        // when to call Review() for each subject
-  std::vector<HostId> unreviewed_;  // subjects to review after a protocol level change
+  // Whether a member below protocol level 6, which expires tombstones by age, may be present.
+  bool has_older_member_ = false;
+  DeadlineHeap<HostId> due_;        // when to call Review() for each value
+  std::vector<HostId> unreviewed_;  // values to Review() after a protocol level change
   TimePoint review_at_ = TimePoint::Never();
-  TimePoint forget_at_ = TimePoint::Never();  // never while there are no marks
+  // When to expire inactive senders and tombstones, or Never() if the version vector is empty.
+  TimePoint forget_at_ = TimePoint::Never();
 };
 
 }  // namespace muster::core::events

@@ -18,9 +18,9 @@ namespace muster::core::events {
 // The payload of a patch.
 struct Patch {
   static constexpr uint8_t kKind = 1;
-  uint64_t version = 0;  // of the new value
-  uint64_t hash = 0;     // of the new value's payload
-  std::string change;    // for Start::apply_change
+  uint64_t version = 0;  // the version of the patched value
+  uint64_t hash = 0;     // the hash of the patched value's payload
+  std::string change;    // the delta, in the format that Start::apply_change reads
 
   template <typename Fields>
   void Visit(Fields& f) {

@@ -35,7 +35,7 @@ class Publisher {
     Handoff& handoff;
     Stats& stats;
   };
-  // See Start::only_values.
+  // `only_values` is true if receivers need only the newest value of each key, not every event.
   Publisher(const GuestTools& tools, bool only_values, const Parts& parts)
       : tools_(tools), only_values_(only_values), parts_(parts) {}
 
@@ -51,9 +51,10 @@ class Publisher {
   void Run();
 
  private:
-  // Clears Draft::is_retained if there is no value to remove, and the removal cannot be recorded.
+  // Returns an error if the event cannot be sent. Turns the removal of a nonexistent value into an
+  // ordinary event if its tombstone cannot be recorded, unless Draft::is_early is set.
   absl::Status Validate(Draft* draft) const;
-  // Sends one event or bundle. Returns false if none is ready.
+  // Sends one queued event, or one batch of small events. Returns false if none is ready.
   bool SendNext();
 
   GuestTools tools_;

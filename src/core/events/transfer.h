@@ -28,10 +28,11 @@ class Transfer {
   Transfer(const GuestTools& tools, const MarkTable& marks, const Retained& retained)
       : tools_(tools), marks_(marks), retained_(retained) {}
 
-  // Starts to fetch from a peer that has `theirs` values. Returns false if the caller should pull
-  // values individually instead.
+  // Starts to fetch all retained values from `peer`; `theirs` is how many it has. Returns false if
+  // the caller should request values individually instead.
   bool Begin(const HostId& peer, uint64_t theirs);
-  // Makes the next transfer start from the beginning. Call it when a comparison has finished.
+  // Makes the next transfer start from the first value. Call it when a comparison of version
+  // vectors with a peer has finished.
   void Reset();
   bool is_active() const { return tools_.streams.Find(stream_) != nullptr; }
   StreamId stream() const { return stream_; }

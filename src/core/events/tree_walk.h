@@ -24,7 +24,7 @@ class TreeWalk {
   bool is_active() const { return !open_.empty(); }
   // Returns whether `answer` is the response to the outstanding request.
   bool Awaits(const HostId& peer, const TreeAnswer& answer) const;
-  // Processes a response and sends the next request, if any. Awaits() must be true for it.
+  // Processes a response and sends the next request, if any. Awaits() must be true for `answer`.
   void Descend(const TreeAnswer& answer);
 
   TimePoint next() const { return is_active() ? late_at_ : TimePoint::Never(); }

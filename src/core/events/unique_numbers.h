@@ -20,7 +20,8 @@ class UniqueNumbers {
   // Returns whether the member has never run before, in which case plain counters are unique.
   bool is_first_run() const { return is_first_run_; }
 
-  // Converts a wall-clock time (see Draft::time_us) to a number. Returns 0 if it is implausible.
+  // Converts microseconds since 1970 (0 means now) to units of 10 ms. Returns 0 if the time is
+  // implausibly far in the future.
   uint64_t OfTime(uint64_t time_us = 0) const {
     const auto uptime = static_cast<uint64_t>((turn_.now - turn_.started).micros());
     if (time_us == 0) time_us = turn_.identity.attributes.boot + uptime;

@@ -18,7 +18,7 @@ namespace muster::core::events {
 // also creates and applies patches. The objects that it points to must outlive it.
 class ValueKeeper {
  public:
-  // Restores the values in `start`.
+  // Restores the saved values from `start.retained`.
   ValueKeeper(const GuestTools& tools, const Start& start, const History& history,
               Retained* retained, MarkKeeper* mark_keeper, Pulls* pulls);
 
@@ -30,7 +30,7 @@ class ValueKeeper {
   void TakeValueAlone(const UserEventRef& event);
   // Merges the values of the buffered events in (`after`, `last`], which delivery is skipping.
   void TakeHeldValues(const HostId& sender, const Sequence& after, const Sequence& last);
-  // Applies any buffered patches to the current value of this event's key.
+  // Applies any buffered deltas (see patches.h) to the retained value with the key of `of_key`.
   void TakePatches(const UserEvent& of_key);
   // Returns a patch to send instead of `value`, or null if the full value must be sent.
   std::shared_ptr<UserEvent> PatchFor(const UserEvent& value, std::string_view change) const;

@@ -24,8 +24,7 @@ class AddressBook : public Part {
   // `former` holds the members that the previous process saved.
   AddressBook(Turn* turn, const View& view, const std::vector<wire::Update>& former);
 
-  // ---- Whom to dial ----
-  // Returns the remembered or forgotten member at this address, or a zero id if there is none.
+  // ---- Addresses to reconnect to ----
   HostId IdAt(const Address& address) const;
   std::vector<Address> Remembered() const;
   std::vector<Address> Forgotten() const;
@@ -34,11 +33,10 @@ class AddressBook : public Part {
   // than the number of failed members.
   const MemberView& FailedOfRank(size_t rank) const;
 
-  // ---- Who has left ----
-  // Returns the update with which the member left, or null if none is recorded or the member is in
-  // the table. Its state is `pruned` if users no longer see the member.
+  // ---- Members that have left ----
   const wire::Update* LeaveOf(const HostId& id) const;
-  // Appends the members that have left or are forgotten, so that they can be saved for a restart.
+  // Appends the members that have left, and failed members whose tombstones have expired, so that
+  // they can be saved for a restart.
   void AppendIds(std::vector<HostId>* ids) const;
   std::optional<wire::Update> MemoryOf(const HostId& id) const;
   // Returns whether the update repeats the leave of a member that was removed from the table, and
@@ -64,7 +62,7 @@ class AddressBook : public Part {
 
   const View& view_;
   std::map<Address, HostId> remembered_;
-  std::vector<Entry> forgotten_;  // in the order in which they were forgotten
+  std::vector<Entry> forgotten_;  // failed members, in the order in which their tombstones expired
   std::map<HostId, Entry> leaves_;
 };
 

@@ -5,8 +5,8 @@
 #include "src/core/common/options.h"
 #include "src/wire/message.h"
 
-// These functions build the errors for a failed join. Those for a peer's rejection name the
-// versions of both agents.
+// These functions build the errors for a failed join. If the peer rejected the join, the error
+// names the peer's version and ours.
 
 namespace muster::core {
 

@@ -33,11 +33,13 @@ class Recall : public Part {
   std::optional<wire::Update> MemoryOf(const HostId& id) const;
   // Returns the members that will be declared failed unless they return.
   std::vector<const wire::Update*> Awaited() const;
-  // Returns how many awaited members had not already failed before the restart.
+  // Returns how many members known before our restart have not reappeared, excluding those that had
+  // already failed.
   size_t not_back() const { return not_back_; }
-  // Whether an awaited member might answer if our network worked.
+  // Returns whether a member saved before our restart may still be running, so that a local network
+  // fault could explain why it does not respond.
   static bool IsMissed(const wire::Update& member);
-  // Returns the saved epoch of a member, or 0 if there is none.
+  // Returns the epoch of the member's saved incarnation number, or 0 if no record is saved.
   uint64_t EpochOf(const HostId& id) const;
   // Returns whether the host is a member now, or was one before the restart.
   bool Knows(const HostId& id) const { return view_.Has(id) || Find(id) != nullptr; }
@@ -47,11 +49,11 @@ class Recall : public Part {
   void OnChange(const Change& change);
   // Call this when a peer has accepted our join, before merging the updates in its response.
   void OnWelcome(const wire::StreamMessage& answer);
-  // A member has reported its uptime. Agents before 0.14.0 report 0.
+  // Call this when a member reports its uptime. Agents before 0.14.0 report 0.
   void OnUptime(const HostId& id, uint64_t running_ms);
   // Records that the host at this address is reachable, but runs no agent of our cluster.
   void OnRefusal(const Address& address);
-  // Declares the member failed immediately, if it is awaited.
+  // Declares the member failed now, if it was known before our restart and has not reappeared.
   void GiveUp(const HostId& id);
 
   TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : look_at_; }
@@ -59,7 +61,8 @@ class Recall : public Part {
   void Check() const;
 
  private:
-  // Returns the record of a member that is awaited, or has left and is not pruned; otherwise null.
+  // Returns the saved record of a member that has not reappeared since our restart, or that has
+  // left but is still shown to users. Otherwise returns null.
   const wire::Update* Find(const HostId& id) const;
   void Count(const wire::Update& member, int sign);
   void ForgetAwaited();
@@ -74,12 +77,13 @@ class Recall : public Part {
   Prober& prober_;
   AddressBook& book_;
   Claims& claims_;
-  std::map<HostId, wire::Update> former_;  // awaited members, with the failure reason to declare
+  // The members that have not reappeared since our restart, with the failure reason to declare.
+  std::map<HostId, wire::Update> former_;
   // All members from before the restart, including those that have returned. The value is true if
   // the member's version also saves its peers.
   std::map<HostId, bool> remembered_;
-  // Members that started long before us, by their own clocks. If their uptime confirms that, the
-  // cluster's list is newer than ours, and the wait ends.
+  // Members that started long before us, by their own clocks. If a reported uptime confirms that,
+  // the cluster's member list is newer than our saved one, so we stop waiting for saved members.
   std::vector<HostId> earlier_;
   size_t not_back_ = 0;
   size_t missed_ = 0;

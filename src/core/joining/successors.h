@@ -42,7 +42,8 @@ class Successors : public Part {
   Claims& claims_;
   bool is_new_host_;
   std::vector<HostId> changed_;  // changed members that Run() has yet to examine
-  std::set<HostId> unknown_;     // those in `changed_` that were new to a synchronized list
+  // The members in `changed_` that first appeared after our member list was synchronized.
+  std::set<HostId> unknown_;
   TimePoint look_at_ = TimePoint::Never();
 };
 

@@ -30,13 +30,13 @@ class MemberOrder {
   // none.
   int64_t FindFirst(const Key& key, const std::vector<MemberView>& members);
 
-  // Call Erase() before a member is removed, moved or given a new key, and Insert() once it is in
-  // place. Both ignore members without a name.
+  // Call Erase() before a member is removed, moved or given a new key, and Insert() after it is
+  // added or changed. These methods ignore members without a name.
   void Erase(size_t position, const std::vector<MemberView>& members);
   void Insert(size_t position, const std::vector<MemberView>& members);
 
   bool is_sorted() const { return searches_ > kWalksMax; }
-  // How often a key was read so far.
+  // Returns how often a member's name or address was read, as a measure of the index's cost.
   uint64_t keys_read() const { return keys_read_; }
   size_t BytesUsed() const { return positions_.capacity() * sizeof(uint32_t); }
 
@@ -50,7 +50,7 @@ class MemberOrder {
 
   std::vector<uint32_t> positions_;
   uint64_t keys_read_ = 0;
-  uint32_t searches_ = 0;  // stops at kWalksMax + 1
+  uint32_t searches_ = 0;  // counts searches, up to kWalksMax + 1
 };
 
 extern template class MemberOrder<std::string_view>;

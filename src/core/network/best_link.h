@@ -16,26 +16,26 @@ namespace muster::core {
 class BestLink : public Part {
  public:
   // An outage counts as flapping if it begins this soon after the previous one. That covers a fault
-  // that is 20 s on and 20 s off, at any tolerance up to 20 s.
+  // that is 20 s on and 20 s off, at any failure detection timeout up to 20 s.
   static constexpr Duration kRelapseWithin = Duration::Seconds(90);
 
   BestLink(Turn* turn, const View& view, Probes* probes)
       : Part(turn), view_(view), probes_(*probes) {}
 
-  // Returns since when the host has continuously had a good link, or Never() if it has none.
+  // Returns since when this host has had a reliable link to some peer, or Never() if it has none.
   TimePoint good_since() const { return good_since_; }
   bool is_lossy() const { return good_since_.is_never() && broken_rows_ >= kBrokenRows; }
-  // Returns whether the host is unstable. This stays true for one `tolerance` after recovery,
-  // because failure declarations lag by that long.
+  // Returns whether this host's network is unstable. This stays true for one failure detection
+  // timeout after recovery, because failure declarations lag by that long.
   bool IsSick() const;
   // Returns whether an outage that began at this time would count as flapping.
   bool IsRelapse(TimePoint began) const;
-  // Returns the member under test if its link has proved good, and null otherwise.
+  // Returns the peer being pinged if it has responded kGoodAnswers times in a row, or else null.
   const MemberView* good_peer() const {
     return is_testing() && answers_ >= kGoodAnswers ? view_.FindOther(peer_) : nullptr;
   }
   bool uses_tcp() const { return uses_tcp_; }
-  // Returns the time allowed for finding a good link.
+  // Returns how long this host may go without a reliable link before that counts as a fault.
   Duration patience() const;
 
   // Enables link testing for a while. Call it when probes are being lost.
@@ -52,7 +52,8 @@ class BestLink : public Part {
   void Run();
 
  private:
-  // A link is good after this many consecutive responses. A host with 70% packet loss has none.
+  // A link counts as good after this many consecutive ping responses, which a host with 70% packet
+  // loss rarely achieves.
   static constexpr int kGoodAnswers = 6;
   // This many failed ping series indicate packet loss. Fewer can also result from crashed peers or
   // the start of a partition.
@@ -76,10 +77,12 @@ class BestLink : public Part {
 
   TimePoint doubt_until_;
   TimePoint sure_at_;  // when a link last proved good, or testing began
-  // These describe the failed series since `sure_at_`. Changes of peer are counted because the
-  // losses on a single link may be the peer's fault.
+  // The next three fields describe the ping series that have failed since `sure_at_`. Changes of
+  // peer are counted because the losses on a single link may be the peer's fault.
   int broken_rows_ = 0;
-  HostId broken_peer_;  // ignores the first series, which a partition also interrupts
+  // The target of the last failed ping series. The first failure is not recorded here, because the
+  // start of a partition also causes one.
+  HostId broken_peer_;
   int changes_of_peer_ = 0;
   TimePoint good_since_ = turn_.now;
   bool has_had_spell_ = false;

@@ -22,17 +22,17 @@ namespace muster::core {
 // message and probe result, and call Run() at next().
 class OwnNetwork : public Part {
  public:
-  // The worst local health (Lifeguard, section IV.A: S = 8).
+  // The worst local health score (S = 8 in section IV.A of the Lifeguard paper). 0 is healthy.
   static constexpr int kHealthMax = 8;
   // At this local health score or above, a member may mistake its own packet loss for that of
   // others.
   static constexpr int kUnwell = 4;
-  // Two round trips show that our path works if they begin this far apart.
+  // Two successful probes show that the local network works if they were sent this far apart.
   static constexpr Duration kTripsApart = Duration::Millis(500);
 
   OwnNetwork(Turn* turn, View* view, Probes* probes);
 
-  // ---- State: ../README.md lists the uses, and hearing.h documents the forwarded methods ----
+  // ---- Connectivity state (hearing.h documents the methods that forward to `hearing_`) ----
   bool is_isolated() const { return hearing_.is_isolated(); }
   TimePoint isolated_since() const { return hearing_.isolated_since(); }
   bool is_deaf() const { return hearing_.is_deaf(); }
@@ -45,25 +45,27 @@ class OwnNetwork : public Part {
   bool IsMissed(const MemberView& member) const { return hearing_.IsMissed(member); }
   bool is_awaiting() const { return hearing_.is_awaiting(); }
   bool awaits_first_sign() const { return hearing_.awaits_first_sign(); }
-  // Returns whether responses arrive although no link is good. It is false during a total outage.
+  // Returns whether the links to all tested peers lose packets. It is false during a total outage.
   bool IsLossy() const;
-  // Returns the wire::Note bits that this host announces. An outage does not clear them.
+  // Returns the connectivity flags (wire::Note) that this host announces, such as "no udp". An
+  // outage does not clear the flags.
   uint32_t notes() const { return links_.notes(); }
-  // Returns whether this host is unstable: it loses packets, or has twice had no good link. Only an
-  // unstable host may be put on probation.
+  // Returns whether this host is unstable: it loses packets, or has had two outages in close
+  // succession. Only an unstable host may be put on probation (flap damping).
   bool IsSick() const { return best_.IsSick(); }
-  // Returns whether this host is known to be stable, although peers have put it on probation for
-  // `reason`. If that is uncertain, it returns false and probes the member `heard` to find out.
+  // Returns whether this host is known to be stable, although peers have put it on probation (flap
+  // damping) for `reason`. If stability is uncertain, probes the member `heard` and returns false.
   bool ConfirmWell(wire::Reason reason, const HostId& heard);
-  // Returns since when this host has continuously had a good link, or Never() if it has none.
+  // Returns since when this host has had a reliable link to some peer, or Never() if it has none.
   TimePoint good_since() const { return best_.good_since(); }
   // Returns whether two round trips after `since`, one of them recent, show that our network works.
   // A failure declaration needs this evidence to be confirmed.
   bool HasWorkedSince(TimePoint since) const;
-  // Returns whether an unanswered probe is void, because this host was late or may be isolated.
+  // Returns whether an unanswered probe must not count against its target (is "void"), because this
+  // host was running late or may be isolated.
   bool IsVoid(const Flight& flight) const;
-  // Returns whether relays and TCP are not worth trying, because no response has arrived since the
-  // last void probe.
+  // Returns whether probing through relays and TCP is not worth trying, because this host may be
+  // isolated and has received no response since it last discarded a probe (see IsVoid()).
   bool IsPointless() const { return void_at_answers_ == answers_ && MayBeCutOff(); }
   // Returns a member with a tested link, or null. It is the preferred relay while many probes are
   // lost, because random relays may all be dead.
@@ -81,7 +83,7 @@ class OwnNetwork : public Part {
   // Records a response from `peer`, which is the target or a relay of a probe.
   void OnEcho(const HostId& peer, bool is_over_tcp);
   void OnAnswer(const Flight& flight, AnswerPath path);
-  // A member has answered a ping that we relayed.
+  // Call this when a member responds to a ping that we sent on behalf of another member.
   void OnRelayedAnswer(const HostId& id) { hearing_.NoteAnswer(id); }
   // Records a refused connection. `id` is zero if the address is not that of a member.
   void OnRefusal(const HostId& id, const Address& address);
@@ -118,8 +120,9 @@ class OwnNetwork : public Part {
   Hearing hearing_;
   BestLink best_;
   Links links_;
-  uint64_t answers_ = 0;                   // counts responses and refused connections
-  uint64_t void_at_answers_ = UINT64_MAX;  // `answers_` at the last void probe
+  uint64_t answers_ = 0;  // counts responses and refused connections
+  // The value of `answers_` when a probe was last discarded because no peer responded at all.
+  uint64_t void_at_answers_ = UINT64_MAX;
   // The sorted start times of recent round trips. Only the first can be kTripsApart or more before
   // the last.
   std::vector<TimePoint> trips_;

@@ -25,12 +25,14 @@ class Reach : public Part {
   // Records that a peer rejected our join because it could not reach our advertised address. It saw
   // our connection come from `seen_as`.
   void OnRefusal(const Address& seen_as);
-  // Returns whether to send a join request to the peer whose message just arrived, so that it tests
-  // our address. This is rate-limited. `is_misheld` means that its record of us is wrong.
+  // Returns whether to send a join request to the peer whose message just arrived, so that the peer
+  // tests our address. Requests are rate-limited. `is_misheld` means that the peer's record of this
+  // member is wrong.
   bool TakeKnock(bool is_misheld);
 
   bool is_reached() const { return view_.withheld_at() == nullptr; }
-  // Returns `seen_as` of the last rejection, or an unset address if we have been reached since.
+  // Returns our source address as seen by the last peer that rejected our join as unreachable, or
+  // an unset address if a peer has reached us since.
   const Address& refused_as() const { return refused_as_; }
 
  private:

@@ -29,12 +29,13 @@ class GoodLinks {
   struct Member {
     unsigned faults = 0;  // one bit for each active Fault
     TimePoint good_since;
-    int spells = 0;  // recent fault episodes, which extend the permitted probation
+    // Counts recent fault episodes. Repeated faults let flap damping keep the member failed longer.
+    int spells = 0;
     TimePoint troubled_at;
   };
   struct Break {
     std::vector<bool> from, to;
-    // Whether that side of the partition has lost at least half of its peers.
+    // Whether the partition separates the `from` (or `to`) side from at least half of its peers.
     bool hits_from = false, hits_to = false;
     TimePoint healed_at = TimePoint::Never();
 
@@ -48,7 +49,8 @@ class GoodLinks {
   void Cut(TimePoint now, const std::vector<int>& from, const std::vector<int>& to);
   void HealAll(TimePoint now);
 
-  const Duration in_flight_;  // how long a once correct failure declaration may still arrive
+  // How long after a fault has ended a failure report about it is still accepted as correct.
+  const Duration in_flight_;
   const Duration probation_;
   std::vector<Member> members_;
   std::vector<Break> breaks_;

@@ -16,13 +16,13 @@ namespace muster::sim {
 
 // Counts the effects of injected host faults. NetworkCounts does the same for network faults.
 struct HostFaultCounts {
-  uint64_t held_inputs = 0;        // input that waited for a process that did not read
+  uint64_t held_inputs = 0;        // inputs queued because the process was not reading
   uint64_t dropped_full = 0;       // datagrams lost because the buffer was full
-  uint64_t blocked_sends = 0;      // held back by HostFaults::Block
+  uint64_t blocked_sends = 0;      // sends held back by HostFaults::Block
   uint64_t blocked_deadlines = 0;  // timers that fired in a blocked process
   uint64_t late_deadlines = 0;     // timers delayed by SetLateness or by lack of CPU
-  uint64_t cpu_slices = 0;         // slices of hosts that share their CPU
-  uint64_t clock_changes = 0;      // skews, jumps and steps
+  uint64_t cpu_slices = 0;         // time slices given to hosts that share their CPU
+  uint64_t clock_changes = 0;      // injected clock skews, jumps and steps
 };
 
 // The environment of all processes in one simulation: time, network and hosts. Never copy or move
@@ -34,7 +34,7 @@ struct World {
   TimePoint now() const { return timeline.now(); }
   TimePoint LocalTime(int host) const { return hosts[host].clock.ToLocal(now()); }
 
-  core::RecordPool pool;  // outlives all records
+  core::RecordPool pool;  // declared first, so that it outlives all member records
   Timeline timeline;
   Network network;
   HostTable hosts;
