@@ -26,7 +26,8 @@ void ServerNumbers::Assign(const std::vector<Address>& present) {
   for (size_t number = 1; number <= SlotsFor(present.size()); ++number) {
     if (!in_use.contains(number)) available.push_back(number);
   }
-  std::ranges::stable_partition(available, [this](size_t number) { return !IsTaken(number); });
+  std::stable_partition(available.begin(), available.end(),
+                        [this](size_t number) { return !IsTaken(number); });
   size_t next = 0;
   for (const Address& address : present) {
     if (Of(address) == 0) Set(address, available[next++]);

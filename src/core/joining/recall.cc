@@ -133,7 +133,7 @@ void Recall::AskUptime() {
   prober_.Probe(
       *view_.Find(earlier_.front()),
       {.kind = ProbeKind::kConfirm, .paths = Prober::Paths::kOwnAtOnce, .needs_stream = true});
-  std::ranges::rotate(earlier_, earlier_.begin() + 1);
+  std::rotate(earlier_.begin(), earlier_.begin() + 1, earlier_.end());
 }
 
 void Recall::OnUptime(const HostId& id, uint64_t running_ms) {
