@@ -85,7 +85,9 @@ TIMING_TEST_F(RunService, IsDownAtOnceWhenItsProgramEnds, kShortStall) {
   EXPECT_EQ(last["service"]["address"], "127.0.7.1:8082") << last;
   EXPECT_NE(last["reason"], "") << last;
   const std::string history = cluster_[2].Run({"history", "n1"}).out;
-  EXPECT_NE(history.find("web:8082 on n1 went down: signal 9"), std::string::npos) << history;
+  EXPECT_NE(history.find("web:8082 on n1 went down: the application failed with signal 9"),
+            std::string::npos)
+      << history;
 }
 
 TEST_F(RunService, IsDownWhileItAnswersBadlyOrHangs) {
