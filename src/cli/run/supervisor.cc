@@ -305,7 +305,7 @@ unit, set KillMode=mixed, or the program will receive SIGTERM before the service
 activation, Type=notify and WatchdogSec= work as they do without 'muster run'.
 
 The exit code is that of the program, or 128 + N if signal N terminated it. If the program cannot
-start, the exit code is 127 or 126. If the agent rejects the service, the program receives SIGTERM
+start, the exit code is 127 or 126. If the agent rejects the service, the program is stopped
 and the exit code is 1. If no agent is running, 'muster run' starts the program anyway, prints a
 warning, and registers the service later.
 
