@@ -6,8 +6,8 @@
 
 #include "src/base/error.h"
 
-// Builds the links from messages to the manual. These definitions are inline, so that they do not
-// increase the size of the embeddable library.
+// Formats the links to the manual that appear in messages. The definitions are inline, so that they
+// do not increase the size of the embeddable library.
 
 namespace muster {
 

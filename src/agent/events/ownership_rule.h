@@ -38,7 +38,7 @@ struct Verdict {
     kWait,      // decide again with new replies
     kInvite,    // `members` are new hosts, which must first record the pending rename
     kShare,     // share the data with all other running members
-    kComplete,  // share the data and end the rename, which another member has completed
+    kComplete,  // like kShare, and mark the cluster rename complete, as a peer already has
     kArchive,   // archive the data, because `members` belong to another cluster
   };
   Action action = Action::kWait;

@@ -24,8 +24,9 @@ class UnreadPast {
   // Records that the node skipped the events of `sender` up to `last`, and returns the new gap, if
   // any. Before Read(), the gap is deferred.
   std::optional<store::JournalEntry> PassOver(const HostId& sender, const Sequence& last);
-  // Takes the journal's contents once they are readable, and returns the gaps so far. If a reader
-  // has restarted without its stored cursor, `skipped_after` is the position of that cursor.
+  // Call this with the contents of the journal once it is readable. Returns the gaps that
+  // PassOver() deferred. If readers started while their stored cursors were unreadable, pass the
+  // earliest of those cursors as `skipped_after`, so that the events after it also become gaps.
   std::vector<store::JournalEntry> Read(const store::JournalBatch& past,
                                         const std::optional<Sequence>& skipped_after);
 

@@ -70,10 +70,11 @@ class Rosters {
   TimePoint made_;
 };
 
-// NewsOf returns a digest of a member's list entry without measured values, which decides whether
-// blocking reads wake up. TagOf extends it for the ETag with the member's health and with whether a
-// round-trip time is known.
+// Returns a hash of the member's entry in the member list; blocking reads wake up when it changes.
+// It excludes the health score and the round-trip time. `shown` is the member's display name.
 uint64_t NewsOf(const Backend& backend, const core::MemberView& member, std::string_view shown);
+// Returns the hash for the member's ETag. It combines `news`, the result of NewsOf(), with the
+// health score and with whether a round-trip time is known.
 uint64_t TagOf(uint64_t news, const core::MemberView& member);
 
 }  // namespace muster::api

@@ -162,8 +162,8 @@ struct CommandDef {
   std::any values;
   // Validates the options before the agent is contacted. It may be null.
   std::function<std::optional<Failure>()> check;
-  // Returns how long the command may run beyond --timeout. Queries need this, because their
-  // --timeout applies to the responding members.
+  // Returns how long the command may run beyond --timeout. A query gives members up to --timeout to
+  // respond, so the command needs extra time to receive the results.
   std::function<Duration()> overtime = [] { return Duration::Zero(); };
   // The command's implementation is `ask` if it needs a connection to the agent, and `run`
   // otherwise. The unused function is null.

@@ -36,7 +36,8 @@ class Queries : public QueryPort {
 
   // Returns false if `body` is not a valid query message.
   bool OnPacket(const HostId& from, std::string_view body);
-  // Returns when Run() is due. Pending transmissions are not due before `pause_until`.
+  // Returns when to call Run() next. Requests that are waiting to be sent count as due no earlier
+  // than `pause_until`, but query timeouts are not postponed.
   TimePoint next(TimePoint pause_until) const;
   // Sends up to about `room` datagrams, and returns the unused part of that budget.
   size_t Run(size_t room);

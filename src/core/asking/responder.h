@@ -41,7 +41,8 @@ class Responder {
   void Check() const;
 
  private:
-  using Key = std::pair<HostId, uint64_t>;  // the querying member and its QueryRef::lane
+  // The querying member's id and lane. A lane is a slot that holds one of its queries at a time.
+  using Key = std::pair<HostId, uint64_t>;
   enum class Stage : uint8_t { kOver, kReceiving, kRunning, kAnswered };
   struct Lane {
     Stage stage = Stage::kOver;

@@ -65,8 +65,10 @@ class MarkKeeper {
   bool is_on_ = tools_.view.table().level() >= wire::Level::kFifth;
   // Whether a member below protocol level 6, which expires tombstones by age, may be present.
   bool has_older_member_ = false;
-  DeadlineHeap<HostId> due_;        // when to call Review() for each value
-  std::vector<HostId> unreviewed_;  // values to Review() after a protocol level change
+  DeadlineHeap<HostId> due_;  // when to call Review() for each value
+  // The keys in `retained_` that still need a Review() because the cluster reached or fell below
+  // protocol level 5.
+  std::vector<HostId> unreviewed_;
   TimePoint review_at_ = TimePoint::Never();
   // When to expire inactive senders and tombstones, or Never() if the version vector is empty.
   TimePoint forget_at_ = TimePoint::Never();

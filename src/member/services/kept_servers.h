@@ -80,7 +80,9 @@ class KeptServers {
   using Key = std::pair<HostId, model::ServiceKey>;
   struct Lost {
     model::KeptServer server;
-    TimePoint listed_at;  // when the instance was last in the fallback list
+    // When the instance was last listed as a fallback, or last had a substitute. An unlisted
+    // instance expires ServiceTable::kDownFor after this time.
+    TimePoint listed_at;
     TimePoint ask_at;
     bool is_former = false;
     bool is_listed = true;
