@@ -218,6 +218,17 @@ class ConfigReportsTest(RackTest):
             self.host.succeeds("reload")
             self.assertNotIn("these changes", self.host.says("doctor", 0))
 
+    def test_a_new_datastore_password_keeps_a_working_connection(self):
+        top = self.rack.folder
+        os.symlink("/usr/bin/redis-check-rdb", f"{top}/redis-server")
+        self.host.spawn(f"{top}/redis-server", "--save", "", "--requirepass", "old")
+        url = write(f"{top}/url", "redis://:old@127.0.0.1", 0o600)
+        write(self.config, f'datastore-file = "{url}"')
+        self.host.start()
+        self.host.says("presence list", 0, self.host.ip)
+        write(url, "redis://:new@127.0.0.1", 0o600)
+        self.host.says("presence list", 0, self.host.ip)
+
     def test_a_changed_datastore_file_is_applied_or_reported(self):
         top = self.rack.folder
         os.symlink("/usr/bin/redis-check-rdb", f"{top}/redis-server")

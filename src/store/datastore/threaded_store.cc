@@ -477,10 +477,11 @@ void ThreadedStore::Close(std::function<void()> closed) {
 
 // On the thread, before each operation: drops a connection whose URL is outdated. A URL that cannot
 // be read does not end a working connection, because its file may be in the middle of a rewrite.
+// Nor does a new password, which the server may not have yet. The next connection uses it.
 absl::Status ThreadedStore::FollowUrl() {
   if (!fresh_) return absl::OkStatus();
   const absl::StatusOr<DatastoreUrl> url = fresh_();
-  if (!url.ok() || *url == url_.Get()) return absl::OkStatus();
+  if (!url.ok() || url->shown == url_.Get().shown) return absl::OkStatus();
   client_->Disconnect();
   return ReadUrl().status();
 }
