@@ -1,5 +1,6 @@
 // Gives the commands the real clock, transport, environment and terminal. Tests use fakes instead.
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
@@ -318,7 +319,17 @@ ExitCode RunCommandLine(const CommandLine& line) {
        FileError(output_error, "").WithRemedy("").During("cannot write to standard output")});
 }
 
+// A socket or file must not get the number of a closed standard stream: it would receive our
+// output, and libuv aborts when it closes such a number. The substitute is opened in the wrong
+// direction, so that using it still fails.
+void ReserveClosedStandardStreams() {
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (fcntl(stream, F_GETFD) < 0) open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+  }
+}
+
 int Main(const char* program, std::vector<std::string> args) {
+  ReserveClosedStandardStreams();
   runtime::NoteGivenDescriptors();
   Parsed parsed = ParseCommandLine(
       {std::move(args), GetEnv, member::FromUserFolder, DefaultConfigFile, program, KeepTimeLimit});

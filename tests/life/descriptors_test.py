@@ -79,3 +79,11 @@ class DescriptorsTest(RackTest):
         with_postgresql.spawn(PYTHON, "-c", SILENT_SERVER)
         walk(self.rack, with_redis, "redis://127.0.0.1", 6379)
         walk(self.rack, with_postgresql, "postgresql://muster@127.0.0.1/muster", 5432)
+
+    def test_an_agent_and_a_command_work_with_closed_standard_streams(self):
+        host = self.rack.add()
+        host.before = ["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh"]
+        host.start()
+        command = host.spawn(*host.command("run --service web:80 -- sh -c 'exit 7'"))
+        until(command.poll, 7)
+        host.stop()
