@@ -49,7 +49,7 @@ class PreSyncValues : public core::events::Port {
   core::Proof proof() const override { return node_.port->proof(); }
 
  private:
-  struct Early {
+  struct PreSyncValue {
     UserEventRef value;
     bool is_replaced = false;  // an older value has overwritten `value`, which must be resent
   };
@@ -60,7 +60,7 @@ class PreSyncValues : public core::events::Port {
   runtime::Timer timer_;
   Sequence last_sent_;
   // The local retained values that are resent if overwritten, by event name and event key.
-  std::map<std::pair<std::string, std::string>, Early> early_;
+  std::map<std::pair<std::string, std::string>, PreSyncValue> early_;
 };
 
 }  // namespace muster::member

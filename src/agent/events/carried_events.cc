@@ -10,7 +10,7 @@ bool IsOwnEvent(const core::EventReport& report, const HostId& self) {
 
 }  // namespace
 
-void CarriedEvents::Collect(const std::vector<core::EventReport>& reports, const HostId& self) {
+void ResendBuffer::Collect(const std::vector<core::EventReport>& reports, const HostId& self) {
   for (const core::EventReport& report : reports) {
     if (!IsOwnEvent(report, self) || report.event->is_retained()) continue;
     const UserEvent& event = *report.event;
@@ -23,12 +23,12 @@ void CarriedEvents::Collect(const std::vector<core::EventReport>& reports, const
   }
 }
 
-void CarriedEvents::Clear() {
+void ResendBuffer::Clear() {
   events_.clear();
   bytes_ = dropped_ = 0;
 }
 
-size_t CarriedEvents::SendAgain(core::events::Port* port) {
+size_t ResendBuffer::SendAgain(core::events::Port* port) {
   size_t unsent = dropped_;
   for (const UserEventRef& event : events_) {
     const core::events::SendResult result =
@@ -43,8 +43,8 @@ size_t CarriedEvents::SendAgain(core::events::Port* port) {
   return unsent;
 }
 
-std::vector<core::EventReport> CarriedEvents::HideCopies(std::vector<core::EventReport> reports,
-                                                         const HostId& self) {
+std::vector<core::EventReport> ResendBuffer::HideCopies(std::vector<core::EventReport> reports,
+                                                        const HostId& self) {
   for (core::EventReport& report : reports) {
     if (IsOwnEvent(report, self) && copies_.erase(report.event->sequence) > 0) {
       report.is_shown = false;

@@ -13,7 +13,7 @@ namespace muster::agent {
 
 // Buffers the events that this host sends under a new cluster name before it has a peer. They are
 // meant for the new cluster, so they must be sent again if the journal is archived.
-class CarriedEvents {
+class ResendBuffer {
  public:
   static constexpr size_t kBytesMax = size_t{8} << 20;
 

@@ -55,7 +55,7 @@ ClusterState::ClusterState(member::Member* member, const FormerPeers& former_pee
   if (!has_choice()) note_.choice = {};
   is_restore_ordered_ = !note_.restore.empty();
   NoteChange(former_peers);
-  note_file_.SaveAtStart(NoteText());
+  note_file_.SaveAtStart(PendingChangeJson());
   member::SaveNewCluster(&member_.identity(), &member_.folder());
   if (has_choice()) ApplyChoice(limits);
   if (!note_.restore.empty()) Restore();
@@ -140,7 +140,7 @@ void ClusterState::Restore() {
   Settle();
   last_ = {};
   last_file_.SaveAtStart(std::nullopt);
-  note_file_.SaveAtStart(NoteText());
+  note_file_.SaveAtStart(PendingChangeJson());
 }
 
 void ClusterState::ApplyChoice(const store::JournalLimits& limits) {
@@ -165,7 +165,7 @@ void ClusterState::ApplyChoice(const store::JournalLimits& limits) {
   NoteOutcome(note_.choice.archives);
   last_file_.SaveAtStart(LastText());
   Settle();
-  note_file_.SaveAtStart(NoteText());
+  note_file_.SaveAtStart(PendingChangeJson());
 }
 
 // ---- Events from before the change ----
@@ -186,7 +186,7 @@ bool ClusterState::Classify(const core::events::Start& start, bool lacks_past) {
     }
     Settle();
   }
-  note_file_.SaveAtStart(NoteText());
+  note_file_.SaveAtStart(PendingChangeJson());
   return has_values;
 }
 
@@ -243,7 +243,7 @@ void ClusterState::Settle() {
            .choice = has_choice() ? DataChoice() : note_.choice};
 }
 
-std::optional<std::string> ClusterState::NoteText() const {
+std::optional<std::string> ClusterState::PendingChangeJson() const {
   if (note_.cluster == cluster_ && note_.restore.empty() && note_.choice.cluster.empty()) {
     return std::nullopt;
   }
@@ -254,7 +254,7 @@ void ClusterState::OrderRestore(const std::string& cluster, member::FolderWriter
   if (cluster.empty() && note_.restore.empty()) return done(absl::OkStatus());
   note_.restore = cluster;
   const auto order = [shelf = shelf_, cluster,
-                      save = note_file_.SaveJob(NoteText())]() -> absl::Status {
+                      save = note_file_.SaveJob(PendingChangeJson())]() -> absl::Status {
     if (cluster.empty() || shelf.Has(cluster)) return save();
     return Error(errors::kBadValue, "there is no archived data for cluster '" + cluster + "'",
                  "specify a cluster that has an archive, such as " + shelf.PathOf("NAME"));
@@ -271,7 +271,7 @@ void ClusterState::OrderChoice(DataChoice choice, member::FolderWriter::Done don
     if (!saved.ok()) note_.choice = before;
     done(saved);
   };
-  member_.folder().Run(note_file_.SaveJob(NoteText()), end);
+  member_.folder().Run(note_file_.SaveJob(PendingChangeJson()), end);
 }
 
 void ClusterState::Acknowledge() {

@@ -45,14 +45,14 @@ class ClusterState {
   // Returns whether this host sent `event` under the current cluster name.
   bool IsOfPresentName(const UserEvent& event) const;
 
-  // Changes through note(), last(), NoteOutcome() and Settle() stay in memory until SaveNote() or
-  // SaveLast() is called.
+  // Changes through note(), last(), NoteOutcome() and Settle() stay in memory until
+  // SavePendingChange() or SaveLast() is called.
   PendingChange& note() { return note_; }
   LastChange& last() { return last_; }
   void NoteOutcome(bool is_archived);
   void Settle();  // records that the journal belongs to the current cluster name
 
-  void SaveNote() const { note_file_.Save(NoteText()); }
+  void SavePendingChange() const { note_file_.Save(PendingChangeJson()); }
   void SaveLast() const { last_file_.Save(LastText()); }
 
   // Makes the next start restore the archived journal of `cluster`. An empty name cancels that.
@@ -68,7 +68,7 @@ class ClusterState {
   void ApplyChoice(const store::JournalLimits& limits);
   void NoteLastOld(const core::events::Start& start);
   // Returns the contents of cluster.json, or nullopt if the file is not needed.
-  std::optional<std::string> NoteText() const;
+  std::optional<std::string> PendingChangeJson() const;
   std::string LastText() const { return model::DumpJson(model::ToJson(last_)); }
 
   member::Member& member_;

@@ -27,7 +27,7 @@ bool IsLong(const Request& request) {
   return subject == "events" || target->Find("wait") != nullptr;
 }
 
-size_t LongMaxFor(const Limits& limits, Caller caller) {
+size_t MaxLongRequestsFor(const Limits& limits, Caller caller) {
   const size_t twelfths = caller == Caller::kOwner ? 0 : caller == Caller::kOtherUser ? 1 : 2;
   return limits.long_max - twelfths * (limits.long_max / 12);
 }

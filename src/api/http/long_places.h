@@ -17,7 +17,7 @@ namespace muster::api {
 bool IsLong(const Request& request);
 
 // Returns the number of open long-lived requests at which new ones from this caller are rejected.
-size_t LongMaxFor(const Limits& limits, Caller caller);
+size_t MaxLongRequestsFor(const Limits& limits, Caller caller);
 
 // Slots for long-lived requests, shared by all listeners. So that remote clients cannot lock out
 // local ones, a twelfth of the slots is reserved for the agent's user and root, and another twelfth
@@ -46,7 +46,7 @@ class LongPlaces {
   size_t taken() const { return taken_; }
 
  private:
-  size_t MaxFor(Caller caller) const { return LongMaxFor(*limits_, caller); }
+  size_t MaxFor(Caller caller) const { return MaxLongRequestsFor(*limits_, caller); }
 
   const Limits* limits_;
   std::function<bool(const Request&)> would_wait_;

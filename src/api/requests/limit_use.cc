@@ -45,7 +45,7 @@ std::vector<LimitUse> LimitUses(const Context& context) {
        context.limits.long_max, "stop clients that read events or wait for changes"},
       {"long_connections_tcp",
        "long-lived connections (the limit for TCP and the read-only socket)",
-       context.long_requests(), LongMaxFor(context.limits, Caller::kRemote),
+       context.long_requests(), MaxLongRequestsFor(context.limits, Caller::kRemote),
        "close unused event streams and blocking queries, or spread the clients over more agents"},
   };
 }

@@ -96,7 +96,7 @@ class Reaper {
     child_signals_ = signalfd(-1, &child_signal, SFD_NONBLOCK | SFD_CLOEXEC);
     int result[2];  // a successful exec closes it; a failed one writes the errno
     if (child_signals_ < 0 || pipe2(result, O_CLOEXEC) != 0) return errno;
-    if (const int error = lifeline_.Open(app_.stop_signal); error != 0) return error;
+    if (const int error = death_signal_.Open(app_.stop_signal); error != 0) return error;
     // fork() would run libuv's handler, which closes descriptor numbers that we have reused.
     // _Fork() would not, but it requires glibc 2.34.
     command_ = static_cast<pid_t>(syscall(SYS_clone, SIGCHLD, nullptr, nullptr, nullptr, nullptr));
@@ -110,7 +110,7 @@ class Reaper {
   }
 
   [[noreturn]] void Execute(pid_t supervisor, int result) const {
-    lifeline_.Tie(getpid());
+    death_signal_.SetTarget(getpid());
     TakeOverFromParent(supervisor);
     if (!app_.notify_socket.empty()) setenv("NOTIFY_SOCKET", app_.notify_socket.c_str(), 1);
     sigprocmask(SIG_SETMASK, &app_.blocked, nullptr);
@@ -138,7 +138,7 @@ class Reaper {
         exited_at_ = MonotonicNow();
         Report({ReaperReport::kExited, status});
       } else {
-        lifeline_.Tie(*commands_.begin());
+        death_signal_.SetTarget(*commands_.begin());
         Report({ReaperReport::kSupervising, *commands_.begin()});
       }
     }
@@ -237,7 +237,7 @@ class Reaper {
   const Application& app_;
   int channel_;
   int child_signals_ = -1;
-  runtime::ParentDeathSignal lifeline_;  // signals the command if the reaper itself is killed
+  runtime::ParentDeathSignal death_signal_;  // signals the command if the reaper itself is killed
   pid_t command_ = 0;
   std::set<pid_t> commands_;  // the running command, or the orphans that have replaced it
   std::set<std::pair<pid_t, int>> sent_to_wrappers_;

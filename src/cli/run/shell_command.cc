@@ -85,8 +85,9 @@ class TerminalHandover {
 };
 
 [[noreturn]] void BecomeShell(const ShellCommand& command, int input, int output,
-                              const sigset_t& blocked, const runtime::ParentDeathSignal& lifeline) {
-  lifeline.Tie(-getpid());
+                              const sigset_t& blocked,
+                              const runtime::ParentDeathSignal& death_signal) {
+  death_signal.SetTarget(-getpid());
   runtime::CloseOwnDescriptorsOnExec();
   dup2(input, STDIN_FILENO);
   if (output >= 0) dup2(output, STDOUT_FILENO);
@@ -195,8 +196,8 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
 }  // namespace
 
 std::optional<int> RunShellCommand(const ShellCommand& command) {
-  runtime::ParentDeathSignal lifeline;
-  if (lifeline.Open(SIGKILL) != 0) return kNoShell;
+  runtime::ParentDeathSignal death_signal;
+  if (death_signal.Open(SIGKILL) != 0) return kNoShell;
   const int input = runtime::OpenMemoryFile(command.input);
   if (input < 0) return kNoShell;
   int output[2] = {-1, -1};
@@ -215,7 +216,7 @@ std::optional<int> RunShellCommand(const ShellCommand& command) {
   const pid_t shell = fork();
   if (shell == 0) {
     has_terminal ? setpgid(0, 0) : setsid();
-    BecomeShell(command, input, output[1], before, lifeline);
+    BecomeShell(command, input, output[1], before, death_signal);
   }
   close(input);
   const pid_t session = has_terminal ? getsid(0) : shell;
@@ -225,7 +226,7 @@ std::optional<int> RunShellCommand(const ShellCommand& command) {
     close(output[1]);
     ReleaseOutput(output[0]);
   }
-  lifeline.Release();
+  death_signal.Release();
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (end.signal != 0) raise(end.signal);
   return end.exit_code;

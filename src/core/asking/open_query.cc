@@ -13,7 +13,7 @@ OpenQuery::OpenQuery(const GuestTools& tools, QuerySender* mailer, const QueryRe
       mailer_(*mailer),
       ref_(ref),
       id_(tools.turn.next_request++),
-      parcel_(query.name, query.payload),
+      fragments_(query.name, query.payload),
       began_(tools.turn.now),
       until_(began_ + query.timeout),
       open_(query.members.size()) {
@@ -87,7 +87,7 @@ bool OpenQuery::SendRequest(Duration hop_time) {
   if (!CanAnswer(&member)) return true;
   const auto left_ms = static_cast<uint32_t>((until_ - tools_.turn.now).millis_ceil());
   mailer_.Send(member.id, Request{Stamp(&member, Stage::kRequest, hop_time), member.boot, left_ms,
-                                  parcel_.head()});
+                                  fragments_.head()});
   return true;
 }
 
@@ -102,7 +102,7 @@ size_t OpenQuery::SendBatch(Duration hop_time) {
   if (member.answer != nullptr) {
     mailer_.Send(member.id, Fetch{ref, wanted});
   } else {
-    mailer_.SendBatch<QueryPiece>(member.id, ref, parcel_, wanted);
+    mailer_.SendBatch<QueryPiece>(member.id, ref, fragments_, wanted);
   }
   return member.batch;
 }
@@ -195,7 +195,8 @@ void OpenQuery::End() {
 
 size_t OpenQuery::bytes() const {
   constexpr size_t kIndexBytes = 96;  // of a member in `due_` or `line_`, with spare capacity
-  size_t bytes = sizeof *this + parcel_.bytes() + members_.size() * (sizeof(Member) + kIndexBytes);
+  size_t bytes =
+      sizeof *this + fragments_.bytes() + members_.size() * (sizeof(Member) + kIndexBytes);
   for (const Member& member : members_) {
     if (member.answer != nullptr) bytes += sizeof(LongAnswer) + member.answer->parcel.bytes();
   }

@@ -92,7 +92,7 @@ class OpenQuery {
   QuerySender& mailer_;
   const QueryRef ref_;
   const uint64_t id_;
-  const FragmentedPayload parcel_;
+  const FragmentedPayload fragments_;
   const TimePoint began_;
   const TimePoint until_;
   std::vector<Member> members_;  // sorted by id

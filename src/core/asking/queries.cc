@@ -75,7 +75,7 @@ bool Queries::has_room_for_batch() const {
 }
 
 TimePoint Queries::next(TimePoint pause_until) const {
-  TimePoint next = mailer_.has_own_mail() ? tools_.turn.now : responder_.next();
+  TimePoint next = mailer_.has_loopback_messages() ? tools_.turn.now : responder_.next();
   if (open_ == 0) return next;
   const bool has_room = has_room_for_batch();
   for (const auto& query : lanes_) {

@@ -48,7 +48,7 @@ class QuerySender {
     }
   }
 
-  bool has_own_mail() const { return !to_self_.empty(); }
+  bool has_loopback_messages() const { return !to_self_.empty(); }
   std::vector<std::string> TakeLoopbackMessages() { return std::exchange(to_self_, {}); }
 
   void AddRoundTrip(const HostId& to, Duration round_trip) {

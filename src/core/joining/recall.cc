@@ -193,7 +193,7 @@ void Recall::GiveUp(const HostId& id) {
   if (found != former_.end()) State(found->second, wire::State::kFailed, found->second.reason);
 }
 
-void Recall::StateReplaced() {
+void Recall::AnnounceReplaced() {
   const MemberTable& table = view_.table();
   for (const wire::Update* member : Awaited()) {
     const wire::Attributes& held = *member->attributes;
@@ -219,7 +219,7 @@ void Recall::Run() {
   look_at_ = TimePoint::Never();
   if (former_.empty()) return remembered_.clear();
   AskUptime();
-  if (earlier_.empty()) StateReplaced();
+  if (earlier_.empty()) AnnounceReplaced();
   const TimePoint end = turn_.started + turn_.options.recall_patience() +
                         (HasLowestId() ? Duration() : turn_.options.tolerance);
   if (turn_.now < end) {

@@ -69,7 +69,7 @@ class Recall : public Part {
   uint32_t AgeOf(const wire::Update& member) const;
   void State(const wire::Update& member, wire::State state, wire::Reason reason);
   void AskUptime();
-  void StateReplaced();
+  void AnnounceReplaced();
   bool HasLowestId() const;
 
   const View& view_;

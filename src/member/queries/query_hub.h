@@ -106,7 +106,7 @@ class QueryHub : public model::Queries {
   Stats stats_;
   // Handles use this to detect that the hub is gone. It is declared last so that it expires before
   // the callbacks above are destroyed, because they can own handles.
-  std::shared_ptr<bool> life_ = std::make_shared<bool>();
+  std::shared_ptr<bool> shared_state_ = std::make_shared<bool>();
 };
 
 }  // namespace muster::member

@@ -225,11 +225,11 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
     std::mutex lock;
     std::map<std::string, std::weak_ptr<const Trust>> by_version;
   };
-  static auto* const shelf = new CaCache;
+  static auto* const cache = new CaCache;
   trust->reset();
-  const std::lock_guard held(shelf->lock);
-  std::erase_if(shelf->by_version, [](const auto& each) { return each.second.expired(); });
-  std::weak_ptr<const Trust>& shared = shelf->by_version[source.version];
+  const std::lock_guard held(cache->lock);
+  std::erase_if(cache->by_version, [](const auto& each) { return each.second.expired(); });
+  std::weak_ptr<const Trust>& shared = cache->by_version[source.version];
   *trust = shared.lock();
   if (*trust != nullptr) return {};
   const auto parsed = std::make_shared<Trust>();

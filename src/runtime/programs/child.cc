@@ -48,11 +48,11 @@ void* ReapOnThread(void* id) {
 }  // namespace
 
 // What the loop shares with the thread, and with the child until its program begins.
-struct Child::Life {
+struct Child::SharedState {
   // The lives whose threads run. It is never destroyed, because they can outlast main().
   struct Registry {
     std::mutex lock;
-    std::set<Life*> lives;
+    std::set<SharedState*> lives;
   };
   static Registry& All() {
     static auto* const all = new Registry;
@@ -70,13 +70,13 @@ struct Child::Life {
   Order order;
   End end;
   bool is_undumpable = false;  // and root therefore owns our files in /proc
-  ParentDeathSignal lifeline;
+  ParentDeathSignal death_signal;
   std::mutex reaping;  // so no signal goes to a later process with the same id
   std::atomic<pid_t> group = 0;
   std::atomic<bool> is_killed = false;
 };
 
-void Child::Life::Run() {
+void Child::SharedState::Run() {
   // No handler of ours may run in the child, which shares our memory.
   sigset_t all;
   sigfillset(&all);
@@ -89,7 +89,7 @@ void Child::Life::Run() {
   CloseStreams();
   const bool is_cancelled = is_killed;
   if (group != 0) Await();
-  lifeline.Release();
+  death_signal.Release();
   {
     const std::lock_guard held(All().lock);
     All().lives.erase(this);
@@ -101,8 +101,8 @@ void Child::Life::Run() {
   }
 }
 
-int Child::Life::Spawn() {
-  if (const int error = lifeline.Open(SIGKILL); error != 0) return error;
+int Child::SharedState::Spawn() {
+  if (const int error = death_signal.Open(SIGKILL); error != 0) return error;
   // The child writes a byte when it has its group, and later its error. Memory alone would not do:
   // emulators and sanitizers turn vfork() into fork().
   int report[2];
@@ -125,8 +125,8 @@ int Child::Life::Spawn() {
 }
 
 // It has a frame of its own, because the child runs on this stack.
-[[gnu::noinline]] pid_t Child::Life::Fork(char* const* arguments, char* const* environment,
-                                          int report) {
+[[gnu::noinline]] pid_t Child::SharedState::Fork(char* const* arguments, char* const* environment,
+                                                 int report) {
   // Being dumpable is a property of the memory, so a child that changes it needs a copy. Unlike
   // fork(), _Fork() takes no lock of malloc().
   const pid_t child = is_undumpable ? _Fork() : vfork();
@@ -135,9 +135,9 @@ int Child::Life::Spawn() {
 }
 
 // Only system calls are allowed here: no lock, and no allocation.
-void Child::Life::Become(char* const* arguments, char* const* environment, int report) {
+void Child::SharedState::Become(char* const* arguments, char* const* environment, int report) {
   const pid_t self = setsid();
-  lifeline.Tie(-self);
+  death_signal.SetTarget(-self);
   group = self;
   std::ignore = write(report, "g", 1);
   if (is_killed) kill(self, SIGKILL);
@@ -158,7 +158,7 @@ void Child::Life::Become(char* const* arguments, char* const* environment, int r
   _exit(kProgramNotFound);
 }
 
-void Child::Life::Await() {
+void Child::SharedState::Await() {
   const pid_t child = group;
   siginfo_t info{};
   while (waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOWAIT) != 0 && errno == EINTR) {
@@ -174,14 +174,14 @@ void Child::Life::Await() {
   waitpid(child, nullptr, 0);
 }
 
-void Child::Life::CloseStreams() {
+void Child::SharedState::CloseStreams() {
   const auto [input, output, errors] = std::exchange(order.streams, {-1, -1, -1});
   for (const int fd : {input, output, errors == output ? -1 : errors}) {
     if (fd >= 0) close(fd);
   }
 }
 
-void Child::Life::Kill() {
+void Child::SharedState::Kill() {
   is_killed = true;
   const std::lock_guard held(reaping);
   if (const pid_t leader = group; leader > 0) kill(-leader, SIGKILL);
@@ -192,12 +192,12 @@ void Child::Start(uv_loop_t* loop, Order order, Done done) {
   struct sigaction action {};
   sigaction(SIGCHLD, nullptr, &action);
   if (action.sa_handler == SIG_IGN) signal(SIGCHLD, SIG_DFL);
-  life_ = std::make_shared<Life>();
-  life_->order = std::move(order);
+  shared_state_ = std::make_shared<SharedState>();
+  shared_state_->order = std::move(order);
   thread_.emplace(loop, Errands::kForEver, kChildStackBytes)
-      .Push([life = life_] { life->Run(); },
+      .Push([life = shared_state_] { life->Run(); },
             [this, done = std::move(done)](int error) {
-              const std::shared_ptr<Life> life = std::exchange(life_, nullptr);
+              const std::shared_ptr<SharedState> life = std::exchange(shared_state_, nullptr);
               life->CloseStreams();
               if (error != 0) life->end.start_error = error;
               done(life->end);
@@ -205,12 +205,12 @@ void Child::Start(uv_loop_t* loop, Order order, Done done) {
 }
 
 void Child::Kill() {
-  if (life_ != nullptr) life_->Kill();
+  if (shared_state_ != nullptr) shared_state_->Kill();
 }
 
 void Child::KillAll() {
-  const std::lock_guard all_held(Life::All().lock);
-  for (Life* const life : Life::All().lives) {
+  const std::lock_guard all_held(SharedState::All().lock);
+  for (SharedState* const life : SharedState::All().lives) {
     life->is_killed = true;
     const std::lock_guard held(life->reaping);
     if (const pid_t leader = life->group; leader > 0) ProcessGroups(leader, leader).Kill();
@@ -234,7 +234,7 @@ void Child::ReapInherited() {
 }
 
 bool Child::Includes(pid_t process) const {
-  const pid_t leader = life_ != nullptr ? life_->group.load() : 0;
+  const pid_t leader = shared_state_ != nullptr ? shared_state_->group.load() : 0;
   // The session covers a process whose parent has ended. The parents cover one that has left the
   // session, as under sudo.
   for (; leader > 0 && process > 1; process = ParentOf(process)) {

@@ -60,9 +60,10 @@ class Child {
   bool Includes(pid_t process) const;
 
  private:
-  struct Life;
+  struct SharedState;
 
-  std::shared_ptr<Life> life_;  // the state shared with the thread; null if there is no child
+  std::shared_ptr<SharedState>
+      shared_state_;  // the state shared with the thread; null if there is no child
   std::optional<Errands> thread_;
 };
 

@@ -18,13 +18,13 @@ int ParentDeathSignal::Open(int signal) {
   return 0;
 }
 
-void ParentDeathSignal::Tie(pid_t target) const {
+void ParentDeathSignal::SetTarget(pid_t target) const {
   for (const int end : ends_) fcntl(end, F_SETOWN, target);
 }
 
 void ParentDeathSignal::Release() {
   if (ends_[0] < 0) return;
-  Tie(0);
+  SetTarget(0);
   for (int& end : ends_) close(std::exchange(end, -1));
 }
 

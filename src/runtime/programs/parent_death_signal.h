@@ -20,7 +20,7 @@ class ParentDeathSignal {
   int Open(int signal);
   // Sets the signal's recipient: a process ID, or a negated process group ID. The child must call
   // this itself, between fork and exec, because the parent could be killed before it does so.
-  void Tie(pid_t target) const;
+  void SetTarget(pid_t target) const;
   // Closes the pipe without sending the signal.
   void Release();
 

@@ -38,10 +38,10 @@ int FateOfChild(bool releases) {
   while (child == 0) pause();
   const pid_t holder = fork();
   if (holder == 0) {
-    ParentDeathSignal lifeline;
-    lifeline.Open(SIGUSR1);
-    lifeline.Tie(child);
-    if (releases) lifeline.Release();
+    ParentDeathSignal death_signal;
+    death_signal.Open(SIGUSR1);
+    death_signal.SetTarget(child);
+    if (releases) death_signal.Release();
     raise(SIGKILL);
   }
   waitpid(holder, nullptr, 0);
