@@ -1,4 +1,4 @@
-#include "src/agent/events/carried_events.h"
+#include "src/agent/events/resend_buffer.h"
 
 namespace muster::agent {
 namespace {
