@@ -30,6 +30,10 @@ class LogFollower {
 
   // Reads all new lines that are complete.
   void Poll();
+  // Adds events that do not come from the file.
+  void Add(const std::vector<LoggedEvent>& events) {
+    events_.insert(events_.end(), events.begin(), events.end());
+  }
   const std::vector<LoggedEvent>& events() const { return events_; }
   // Time of the first event after `since_us` about `member` with one of the types; 0 if none.
   int64_t FirstAfter(int64_t since_us, const std::vector<std::string>& types,

@@ -39,6 +39,7 @@ void MeasureDetection(const Settings& settings, Report* report);
 void MeasureDetectionLocal(const Settings& settings, Report* report);
 void MeasureDetectionWithoutGrace(const Settings& settings, Report* report);
 void MeasureLeave(const Settings& settings, Report* report);
+void MeasureLeaveLocal(const Settings& settings, Report* report);
 void MeasureRestart(const Settings& settings, Report* report);
 void MeasureIdle(const Settings& settings, Report* report);
 void MeasureEvents(const Settings& settings, Report* report);

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "bench/cluster/cluster_figures.h"
+#include "bench/cluster/comparison.h"
 #include "bench/cluster/fleet.h"
 #include "src/base/rng.h"
 #include "src/base/status_macros.h"
@@ -17,7 +17,7 @@
 namespace muster::bench {
 namespace {
 
-constexpr Duration kKnownBudget = Duration::Seconds(60);
+constexpr Duration kKnownBudget = Duration::Seconds(120);
 constexpr uint64_t kSeed = 1;  // chooses the agents and the times
 
 struct CrashTimes {
@@ -48,10 +48,10 @@ absl::Status CrashOne(Fleet* fleet, size_t victim, Duration phase, CrashTimes* t
   return absl::OkStatus();
 }
 
-absl::StatusOr<CrashTimes> Crash(size_t agents, const std::string& profile, int kills,
-                                 const std::vector<std::string>& more = {}) {
+absl::StatusOr<CrashTimes> Crash(const Program& program, size_t agents, const std::string& profile,
+                                 int kills, const std::vector<std::string>& more = {}) {
   const Duration period = Duration::Millis(profile == "lan" ? 1000 : 250);
-  Fleet fleet(agents, profile, more);
+  Fleet fleet(program, agents, profile, more);
   const absl::StatusOr<StartTimes> started = fleet.StartTogether(kStartBudget);
   if (!started.ok()) return started.status();
   Idle(period * 5);
@@ -61,8 +61,8 @@ absl::StatusOr<CrashTimes> Crash(size_t agents, const std::string& profile, int 
     // Any agent, also the seed, after two to three periods.
     const Duration phase = period * 2 + Duration::Micros(rng.Between(0, period.micros()));
     MUSTER_RETURN_IF_ERROR(CrashOne(&fleet, rng.Below(agents), phase, &times));
-    std::fprintf(stderr, "  %zu agents, %s, kill %d of %d: worst %.2f s\n", agents, profile.c_str(),
-                 i + 1, kills, times.all_s.Max());
+    std::fprintf(stderr, "  %zu %s agents, %s, kill %d of %d: worst %.2f s\n", agents,
+                 program.name(), profile.c_str(), i + 1, kills, times.all_s.Max());
   }
   if (const size_t down = fleet.CountDown(); down > 0) {
     return absl::InternalError(absl::StrCat(down, " agents ended by themselves"));
@@ -70,63 +70,56 @@ absl::StatusOr<CrashTimes> Crash(size_t agents, const std::string& profile, int 
   return times;
 }
 
-void ReportDetection(size_t agents, const std::string& profile, int kills, const std::string& serf,
+absl::StatusOr<Measurement> DetectionOf(const absl::StatusOr<CrashTimes>& times) {
+  if (!times.ok()) return times.status();
+  return Measurement{
+      absl::StrCat(times->all_s.Text(), " s (least / median / most of ", times->all_s.size(),
+                   "); first verdict ", times->first_s.Text(), " s; restart seen ",
+                   times->restart_s.Text(), " s; failures of others: ", times->false_failures),
+      VerdictOf(times->false_failures == 0)};
+}
+
+absl::StatusOr<Measurement> RestartOf(const absl::StatusOr<CrashTimes>& times) {
+  if (!times.ok()) return times.status();
+  return Measurement{absl::StrCat(times->restart_s.Text(), " s (least / median / most of ",
+                                  times->restart_s.size(), ")")};
+}
+
+void ReportDetection(const Settings& settings, size_t agents, const std::string& profile,
                      Report* report, const std::vector<std::string>& more = {}) {
   const std::string figure =
       absl::StrCat("SIGKILL known at all others, N = ", agents, ", ", profile,
                    more.empty() ? "" : " ", absl::StrJoin(more, " "));
-  const absl::StatusOr<CrashTimes> times = Crash(agents, profile, kills, more);
-  if (!times.ok()) return report->AddFailure(figure, times.status());
-  Row row;
-  row.figure = figure;
-  row.target = "no failure of another agent";
-  row.measured =
-      absl::StrCat(times->all_s.Text(), " s (least / median / most of ", times->all_s.size(),
-                   "); first verdict ", times->first_s.Text(), " s; restart seen ",
-                   times->restart_s.Text(), " s; failures of others: ", times->false_failures);
-  row.beside = serf;
-  row.verdict = VerdictOf(times->false_failures == 0);
-  report->Add(row);
+  CompareWithSerf(settings, figure, "no failure of another agent", Schedule::kConcurrent, report,
+                  [&](const Program& program) {
+                    return DetectionOf(Crash(program, agents, profile, settings.kills, more));
+                  });
 }
 
 }  // namespace
 
 void MeasureDetection(const Settings& settings, Report* report) {
-  const std::map<size_t, const char*> known = {
-      {8, "5.7 s"}, {32, "8.4 s"}, {64, "9.4 s"}, {128, "11.0 s"}};
-  std::map<size_t, const char*> sizes = known;
-  if (settings.agents > 0) {
-    const auto row = known.find(settings.agents);
-    sizes = {{settings.agents, row == known.end() ? "" : row->second}};
-  }
-  for (const auto& [agents, serf] : sizes) {
-    ReportDetection(agents, "lan", settings.kills, serf, report);
-  }
+  if (settings.agents > 0) return ReportDetection(settings, settings.agents, "lan", report);
+  for (const size_t agents : {8U, 32U, 64U, 128U}) ReportDetection(settings, agents, "lan", report);
 }
 
 void MeasureDetectionLocal(const Settings& settings, Report* report) {
-  const size_t agents = settings.agents > 0 ? settings.agents : 32;
-  ReportDetection(agents, "local", settings.kills, "6.6 s", report);
+  ReportDetection(settings, settings.agents > 0 ? settings.agents : 32, "local", report);
 }
 
 void MeasureDetectionWithoutGrace(const Settings& settings, Report* report) {
   const size_t agents = settings.agents > 0 ? settings.agents : 32;
   const std::vector<std::string> no_grace = {"--restart-grace=0s"};
-  ReportDetection(agents, "lan", settings.kills, "8.4 s", report, no_grace);
-  ReportDetection(agents, "local", settings.kills, "6.6 s", report, no_grace);
+  ReportDetection(settings, agents, "lan", report, no_grace);
+  ReportDetection(settings, agents, "local", report, no_grace);
 }
 
 void MeasureRestart(const Settings& settings, Report* report) {
   const size_t agents = settings.agents > 0 ? settings.agents : 32;
-  const std::string figure = absl::StrCat("restart from disk, alive at all others, N = ", agents);
-  const absl::StatusOr<CrashTimes> times = Crash(agents, "lan", settings.repeats);
-  if (!times.ok()) return report->AddFailure(figure, times.status());
-  Row row;
-  row.figure = figure;
-  row.measured = absl::StrCat(times->restart_s.Text(), " s (least / median / most of ",
-                              times->restart_s.size(), ")");
-  row.beside = "0.6 s";
-  report->Add(row);
+  const std::string figure = absl::StrCat("restart, alive at all others, N = ", agents);
+  CompareWithSerf(settings, figure, "", Schedule::kConcurrent, report, [&](const Program& program) {
+    return RestartOf(Crash(program, agents, "lan", settings.repeats));
+  });
 }
 
 }  // namespace muster::bench

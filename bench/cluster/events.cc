@@ -138,9 +138,9 @@ void MeasureEvents(const Settings& settings, Report* report) {
   const size_t count = settings.agents > 0 ? settings.agents : 64;
   const absl::StatusOr<Measured> ours = MeasureMuster(count);
   if (!ours.ok()) return report->AddFailure("events", ours.status());
-  std::string serf_single = "0.5 s";
-  std::string serf_load = "p99 11.5 s, with losses";
-  std::string serf_cpu = "543 us";
+  std::string serf_single;
+  std::string serf_load;
+  std::string serf_cpu;
   if (!settings.serf.empty()) {
     const absl::StatusOr<Measured> theirs = MeasureSerf(settings.serf, count);
     if (!theirs.ok()) return report->AddFailure("events of Serf", theirs.status());

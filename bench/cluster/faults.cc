@@ -4,7 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/cluster/cluster_figures.h"
+#include "bench/cluster/comparison.h"
 #include "bench/cluster/fleet.h"
+#include "bench/cluster/peer.h"
+#include "src/base/status_macros.h"
 #include "tests/e2e/harness/own_network.h"
 #include "tests/e2e/harness/waiting.h"
 
@@ -44,69 +47,48 @@ Tally CountVerdicts(Fleet* fleet, int64_t from_us, const std::set<std::string>& 
   return tally;
 }
 
-std::string TallyText(const Tally& tally) {
-  return absl::StrCat(
-      tally.failures, " failures shown, of ", tally.hit.size(), " agents; ", tally.suspicions,
-      " suspicions shown, ", tally.refutations, " refuted",
-      tally.down == 0 ? std::string() : absl::StrCat("; ", tally.down, " AGENTS CRASHED"));
+// Call this when the fault has ended. It waits for recovery, and counts the failures since
+// `begin_us`, of which `allowed` are acceptable.
+Measurement AfterFault(const Program& program, Fleet* fleet, int64_t begin_us,
+                       const std::set<std::string>& excused, int allowed) {
+  const TimePoint healed = e2e::Now();
+  const bool whole = fleet->WaitWhole(Duration::Seconds(60));
+  const double whole_after = SecondsOf((e2e::Now() - healed).micros());
+  Idle(kAftermath);
+  const Tally tally = CountVerdicts(fleet, begin_us, excused);
+  std::string text =
+      absl::StrCat(tally.failures, " failures shown, of ", tally.hit.size(), " agents; ");
+  // Serf has no events for suspicions.
+  if (!program.is_serf()) {
+    absl::StrAppend(&text, tally.suspicions, " suspicions shown, ", tally.refutations,
+                    " refuted; ");
+  }
+  if (tally.down > 0) absl::StrAppend(&text, tally.down, " AGENTS CRASHED; ");
+  text += whole ? absl::StrCat("lists complete after ", Fixed(whole_after, 1), " s")
+                : "lists still incomplete";
+  return {text, VerdictOf(tally.failures <= allowed && tally.down == 0 && whole)};
 }
 
-void MeasureLoss(const Settings& settings, const std::string& profile, int allowed,
-                 const std::string& serf, Report* report) {
-  const size_t agents = settings.agents > 0 ? settings.agents : 32;
-  const std::string figure = absl::StrCat(
-      "false failures at 30 % loss of UDP and TCP, N = ", agents, ", 180 s, ", profile);
-  Fleet fleet(agents, profile);
-  if (const auto started = fleet.StartTogether(kStartBudget); !started.ok()) {
-    return report->AddFailure(figure, started.status());
-  }
+absl::StatusOr<Measurement> DropPackets(const Program& program, size_t agents,
+                                        const std::string& profile, int allowed) {
+  Fleet fleet(program, agents, profile);
+  MUSTER_RETURN_IF_ERROR(fleet.StartTogether(kStartBudget).status());
   Idle(kFaultsSettling);
   const int64_t begin_us = e2e::WallMicros();
-  e2e::PacketFilter filter;
-  if (const absl::Status status = filter.DropPercent(30); !status.ok()) {
-    return report->AddFailure(figure, status);
-  }
+  e2e::PacketFilter filter(program.is_serf() ? kSerfPort : e2e::PacketFilter::kGossipPort);
+  MUSTER_RETURN_IF_ERROR(filter.DropPercent(30));
   Idle(kLossSpan);
   const absl::StatusOr<e2e::Counter> dropped = filter.dropped();
-  if (!dropped.ok() || dropped->packets == 0) {
-    return report->AddFailure(figure, absl::InternalError("no packet was dropped"));
-  }
-  filter.Clear().IgnoreError();
-  const TimePoint healed = e2e::Now();
-  const bool whole = fleet.WaitWhole(Duration::Seconds(60));
-  const double whole_after = static_cast<double>((e2e::Now() - healed).micros()) / 1e6;
-  Idle(kAftermath);
-  const Tally tally = CountVerdicts(&fleet, begin_us, {});
-  Row row;
-  row.figure = figure;
-  row.target = allowed == 0 ? "0" : absl::StrCat("at most ", allowed);
-  row.measured = absl::StrCat(TallyText(tally), "; ", dropped->packets, " packets dropped; views ",
-                              whole ? absl::StrCat("whole after ", Fixed(whole_after, 1), " s")
-                                    : std::string("not whole again"));
-  row.beside = serf;
-  row.verdict = tally.failures <= allowed && tally.down == 0 && whole ? Row::Verdict::kMet
-                                                                      : Row::Verdict::kMissed;
-  report->Add(row);
+  if (!dropped.ok() || dropped->packets == 0) return absl::InternalError("no packet was dropped");
+  MUSTER_RETURN_IF_ERROR(filter.Clear());
+  Measurement result = AfterFault(program, &fleet, begin_us, {}, allowed);
+  absl::StrAppend(&result.text, "; ", dropped->packets, " packets dropped");
+  return result;
 }
 
-}  // namespace
-
-void MeasureLossLan(const Settings& settings, Report* report) {
-  MeasureLoss(settings, "lan", 0, "35 to 68", report);
-}
-
-void MeasureLossLocal(const Settings& settings, Report* report) {
-  MeasureLoss(settings, "local", 1, "632 to 831", report);
-}
-
-void MeasurePauses(const Settings& settings, Report* report) {
-  const size_t agents = settings.agents > 0 ? settings.agents : 32;
-  const std::string figure =
-      absl::StrCat("4 of ", agents, " agents stopped 8 s, run 0.25 s, for 120 s");
-  Fleet fleet(agents, "lan");
-  if (const auto started = fleet.StartTogether(kStartBudget); !started.ok()) {
-    return report->AddFailure(figure, started.status());
-  }
+absl::StatusOr<Measurement> PauseAgents(const Program& program, size_t agents) {
+  Fleet fleet(program, agents, "lan");
+  MUSTER_RETURN_IF_ERROR(fleet.StartTogether(kStartBudget).status());
   Idle(kFaultsSettling);
   std::vector<size_t> sleepers;
   std::set<std::string> names;
@@ -122,21 +104,36 @@ void MeasurePauses(const Settings& settings, Report* report) {
     for (const size_t i : sleepers) fleet[i].Resume();
     Idle(kRunning);
   }
-  const TimePoint calm = e2e::Now();
-  const bool whole = fleet.WaitWhole(Duration::Seconds(60));
-  const double whole_after = static_cast<double>((e2e::Now() - calm).micros()) / 1e6;
-  Idle(kAftermath);
-  const Tally tally = CountVerdicts(&fleet, begin_us, names);
-  Row row;
-  row.figure = figure;
-  row.target = "no failure of an agent never stopped";
-  row.measured = absl::StrCat(TallyText(tally), "; views ",
-                              whole ? absl::StrCat("whole after ", Fixed(whole_after, 1), " s")
-                                    : std::string("not whole again"));
-  row.beside = "0";
-  row.verdict =
-      tally.failures == 0 && tally.down == 0 && whole ? Row::Verdict::kMet : Row::Verdict::kMissed;
-  report->Add(row);
+  return AfterFault(program, &fleet, begin_us, names, 0);
+}
+
+void MeasureLoss(const Settings& settings, const std::string& profile, int allowed,
+                 Report* report) {
+  const size_t agents = settings.agents > 0 ? settings.agents : 32;
+  const std::string figure = absl::StrCat(
+      "false failures at 30 % loss of UDP and TCP, N = ", agents, ", 180 s, ", profile);
+  const std::string target = allowed == 0 ? "0" : absl::StrCat("at most ", allowed);
+  CompareWithSerf(
+      settings, figure, target, Schedule::kConcurrent, report,
+      [&](const Program& program) { return DropPackets(program, agents, profile, allowed); });
+}
+
+}  // namespace
+
+void MeasureLossLan(const Settings& settings, Report* report) {
+  MeasureLoss(settings, "lan", 0, report);
+}
+
+void MeasureLossLocal(const Settings& settings, Report* report) {
+  MeasureLoss(settings, "local", 1, report);
+}
+
+void MeasurePauses(const Settings& settings, Report* report) {
+  const size_t agents = settings.agents > 0 ? settings.agents : 32;
+  const std::string figure =
+      absl::StrCat("4 of ", agents, " agents stopped 8 s, run 0.25 s, for 120 s");
+  CompareWithSerf(settings, figure, "no failure of an agent never stopped", Schedule::kConcurrent,
+                  report, [&](const Program& program) { return PauseAgents(program, agents); });
 }
 
 }  // namespace muster::bench

@@ -1,11 +1,13 @@
 #include "bench/cluster/fleet.h"
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "bench/cluster/peer.h"
 #include "bench/cluster/usage.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -17,6 +19,7 @@ namespace {
 // How often the logs are read. The agents write the times.
 constexpr Duration kLogInterval = Duration::Millis(50);
 constexpr size_t kNamesShown = 5;
+constexpr char kSerfConfig[] = "/serf.json";
 
 // 0-based index of "n17"; `limit` for any other name.
 size_t IndexOf(const std::string& name, size_t limit) {
@@ -49,10 +52,28 @@ Fleet::Fleet(size_t count, const std::string& profile, const std::vector<std::st
   }
 }
 
+Fleet::Fleet(const Program& program, size_t count, const std::string& profile,
+             const std::vector<std::string>& more)
+    : Fleet(count, profile, more) {
+  if (!program.is_serf()) return;
+  program_ = program;
+  serf_logs_ = std::vector<SerfLog>(count);
+  std::ofstream(folder_.path() + kSerfConfig) << R"({"leave_on_terminate": true})";
+}
+
+absl::Status Fleet::StartSerf(size_t index, size_t seed) {
+  e2e::ProcessOptions process;
+  process.argv = SerfCommand(program_.serf, agents_[index]->options().profile, index, seed);
+  process.argv.push_back("-config-file=" + folder_.path() + kSerfConfig);
+  process.stdout_fd = serf_logs_[index].write_fd();
+  process.stderr_path = agents_[index]->log_path();
+  return agents_[index]->StartProcess(process);
+}
+
 absl::StatusOr<StartTimes> Fleet::StartTogether(Duration budget) {
   const int64_t begin_us = e2e::WallMicros();
-  for (const std::unique_ptr<e2e::Agent>& agent : agents_) {
-    MUSTER_RETURN_IF_ERROR(agent->Start());
+  for (size_t i = 0; i < size(); ++i) {
+    MUSTER_RETURN_IF_ERROR(program_.is_serf() ? StartSerf(i, 0) : agents_[i]->Start());
   }
   if (!WaitWhole(budget)) {
     return absl::DeadlineExceededError(absl::StrCat(
@@ -122,6 +143,7 @@ absl::Status Fleet::Restart(size_t index) {
   fresh.up.resize(size());
   fresh.events_taken = sights_[index].events_taken;
   sights_[index] = std::move(fresh);
+  if (program_.is_serf()) return StartSerf(index, index == 0 ? 1 : 0);
   return agents_[index]->Start(/*with_join=*/false);
 }
 
@@ -140,6 +162,7 @@ std::vector<pid_t> Fleet::pids() const {
 void Fleet::Poll() {
   for (size_t i = 0; i < size(); ++i) {
     logs_[i].Poll();
+    if (program_.is_serf()) logs_[i].Add(serf_logs_[i].Take());
     const std::vector<LoggedEvent>& events = logs_[i].events();
     for (; sights_[i].events_taken < events.size(); ++sights_[i].events_taken) {
       const LoggedEvent& event = events[sights_[i].events_taken];

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "bench/cluster/agent_log.h"
 #include "bench/cluster/order_statistics.h"
+#include "bench/cluster/serf_log.h"
 #include "src/base/time.h"
 #include "tests/e2e/harness/agent_cluster.h"
 #include "tests/e2e/harness/agent_process.h"
@@ -25,6 +26,14 @@ struct StartTimes {
   double cpu_ms = 0;  // CPU time of one agent, mean
 };
 
+// Selects the program that the agents of a fleet run.
+struct Program {
+  std::string serf;  // The path of Serf's binary, or empty for Muster.
+
+  bool is_serf() const { return !serf.empty(); }
+  const char* name() const { return is_serf() ? "Serf" : "Muster"; }
+};
+
 // Many agents n1, n2, ... The benchmark only reads their logs, and never sends them requests.
 class Fleet {
  public:
@@ -32,12 +41,15 @@ class Fleet {
   // fleets that run at the same time need different ones.
   Fleet(size_t count, const std::string& profile, const std::vector<std::string>& more = {},
         size_t first_address = 0);
+  // The agents of a Serf fleet ignore `more`, and support only signals, not requests.
+  Fleet(const Program& program, size_t count, const std::string& profile,
+        const std::vector<std::string>& more = {});
 
   // Starts the seed, and right after it all others, which join through it. If some agents do not
   // see all others within `budget`, the error says how many do.
   absl::StatusOr<StartTimes> StartTogether(Duration budget);
 
-  // Starts an agent again, with the same disk.
+  // Starts an agent again, with the same disk. A Serf agent stores nothing, so it gets a seed.
   absl::Status Restart(size_t index);
 
   // When each running agent, except `member` itself, logged its first event of these types about
@@ -66,11 +78,14 @@ class Fleet {
     int64_t whole_since_us = 0;  // 0: does not see all now
   };
 
+  absl::Status StartSerf(size_t index, size_t seed);
   void Poll();
   void Take(const LoggedEvent& event, Sight* sight);
   size_t WholeCount();
 
   e2e::ScratchFolder folder_;
+  Program program_;
+  std::vector<SerfLog> serf_logs_;  // These must outlive the agents.
   std::vector<std::unique_ptr<e2e::Agent>> agents_;
   std::vector<LogFollower> logs_;
   std::vector<Sight> sights_;

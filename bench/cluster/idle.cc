@@ -7,6 +7,7 @@
 #include "bench/cluster/fleet.h"
 #include "bench/cluster/peer.h"
 #include "bench/cluster/usage.h"
+#include "src/base/status_macros.h"
 #include "tests/e2e/harness/own_network.h"
 
 namespace muster::bench {
@@ -26,80 +27,75 @@ Samples PrivateMib(const std::vector<pid_t>& pids) {
   return samples;
 }
 
-void AddRow(const std::string& figure, const std::string& measured, const std::string& serf,
-            Report* report) {
-  report->Add({figure, "", measured, serf});
+// The cells of one program's column.
+struct IdleCost {
+  std::string memory;
+  std::string cpu;
+  std::string switches;
+  std::string udp;
+  std::string tcp;
+  bool used_tcp = false;
+};
+
+absl::Status ReadIdleCost(const std::vector<pid_t>& pids, const UsageMeter& meter,
+                          const e2e::PacketFilter& filter, IdleCost* cost) {
+  const UsageRates rates = meter.Finish();
+  const absl::StatusOr<e2e::Counter> udp = filter.udp();
+  const absl::StatusOr<e2e::Counter> tcp = filter.tcp();
+  MUSTER_RETURN_IF_ERROR(udp.status());
+  MUSTER_RETURN_IF_ERROR(tcp.status());
+  const auto rate = [&](uint64_t count) {
+    return static_cast<double>(count) / static_cast<double>(pids.size()) / rates.seconds;
+  };
+  cost->memory = PrivateMib(pids).Text() + " MiB";
+  cost->cpu = absl::StrCat(ToSamples(rates.cpu_percent).Text(3), " % (machine ",
+                           Fixed(rates.machine_busy_percent, 0), " % of a core busy)");
+  cost->switches = ToSamples(rates.switches_per_s).Text(1) + " a second";
+  cost->udp = absl::StrCat(Fixed(rate(udp->packets), 2), " packets/s, ", Fixed(rate(udp->bytes), 0),
+                           " bytes/s per agent");
+  cost->tcp = Fixed(rate(tcp->bytes), 1) + " bytes/s per agent";
+  cost->used_tcp = tcp->bytes > 0;
+  return absl::OkStatus();
 }
 
 // Measures Serf in the same minute, so that both run on an equally busy machine.
-void ReportPeer(const UsageRates& ours, const UsageRates& theirs, const Samples& their_mib,
-                Report* report) {
-  const double our_cpu = ToSamples(ours.cpu_percent).Median();
-  const double their_cpu = ToSamples(theirs.cpu_percent).Median();
-  AddRow(
-      "idle: CPU, Serf beside it in the same minute",
-      absl::StrCat(Fixed(our_cpu, 3), " % against ", Fixed(their_cpu, 3),
-                   " %: ", Fixed(our_cpu / their_cpu, 2), " of it"),
-      absl::StrCat(Fixed(their_cpu, 3), " %, ", Fixed(ToSamples(theirs.switches_per_s).Median(), 0),
-                   " switches/s, ", Fixed(their_mib.Median(), 1), " MiB now"),
-      report);
-}
-
-void ReportTraffic(const e2e::PacketFilter& filter, double agents, double seconds, Report* report) {
-  const absl::StatusOr<e2e::Counter> udp = filter.udp();
-  const absl::StatusOr<e2e::Counter> tcp = filter.tcp();
-  if (!udp.ok()) return report->AddFailure("idle: UDP sent", udp.status());
-  if (!tcp.ok()) return report->AddFailure("idle: TCP", tcp.status());
-  const double packets = static_cast<double>(udp->packets) / agents / seconds;
-  const double bytes = static_cast<double>(udp->bytes) / agents / seconds;
-  AddRow("idle: UDP sent, with IP headers",
-         absl::StrCat(Fixed(packets, 2), " packets/s, ", Fixed(bytes, 0), " bytes/s per agent"),
-         "2.2, 300", report);
-  report->Add({"idle: TCP", "0 when nothing changes",
-               absl::StrCat(tcp->bytes, " bytes in all in ", Fixed(seconds, 0), " s"), "64 bytes/s",
-               VerdictOf(tcp->bytes == 0)});
+absl::Status MeasureIdleCosts(const std::string& serf, size_t agents, IdleCost* ours,
+                              IdleCost* theirs) {
+  Fleet fleet(agents, "lan");
+  MUSTER_RETURN_IF_ERROR(fleet.StartTogether(kStartBudget).status());
+  SerfFleet peers;
+  if (!serf.empty()) MUSTER_RETURN_IF_ERROR(peers.Start(serf, agents));
+  Idle(kSettling);
+  e2e::PacketFilter our_filter;
+  MUSTER_RETURN_IF_ERROR(our_filter.CountOnly());
+  const UsageMeter our_meter(fleet.pids());
+  e2e::PacketFilter their_filter(kSerfPort);
+  MUSTER_RETURN_IF_ERROR(their_filter.CountOnly());
+  const UsageMeter their_meter(peers.pids());
+  Idle(kSpan);
+  if (const size_t down = fleet.CountDown(); down > 0) {
+    return absl::InternalError(absl::StrCat(down, " agents ended by themselves"));
+  }
+  MUSTER_RETURN_IF_ERROR(ReadIdleCost(fleet.pids(), our_meter, our_filter, ours));
+  if (serf.empty()) return absl::OkStatus();
+  return ReadIdleCost(peers.pids(), their_meter, their_filter, theirs);
 }
 
 }  // namespace
 
 void MeasureIdle(const Settings& settings, Report* report) {
   const size_t agents = settings.agents > 0 ? settings.agents : 32;
-  Fleet fleet(agents, "lan");
-  if (const auto started = fleet.StartTogether(kStartBudget); !started.ok()) {
-    return report->AddFailure("idle", started.status());
-  }
-  SerfFleet peers;
-  if (!settings.serf.empty()) {
-    if (const absl::Status status = peers.Start(settings.serf, agents); !status.ok()) {
-      return report->AddFailure("idle, Serf beside it", status);
-    }
-  }
-  e2e::PacketFilter filter;
-  Idle(kSettling);
-  if (const absl::Status counting = filter.CountOnly(); !counting.ok()) {
-    return report->AddFailure("idle", counting);
-  }
-  const UsageMeter our_meter(fleet.pids());
-  const UsageMeter their_meter(peers.pids());
-  Idle(kSpan);
-  const UsageRates ours = our_meter.Finish();
-  const UsageRates theirs = their_meter.Finish();
-  if (const size_t down = fleet.CountDown(); down > 0) {
-    return report->AddFailure(
-        "idle", absl::InternalError(absl::StrCat(down, " agents ended by themselves")));
-  }
-  ReportTraffic(filter, static_cast<double>(agents), ours.seconds, report);
-  const Samples cpu = ToSamples(ours.cpu_percent);
-  const Samples switches = ToSamples(ours.switches_per_s);
-  const Samples mib = PrivateMib(fleet.pids());
-  AddRow(absl::StrCat("idle agent at ", agents, " members: private memory (USS)"),
-         absl::StrCat(mib.Text(), " MiB"), "6.6 MiB", report);
-  AddRow("idle: CPU",
-         absl::StrCat(cpu.Text(3), " % (machine ", Fixed(ours.machine_busy_percent, 0),
-                      " % of a core busy)"),
-         "0.25 % (busy) to 0.40 % (quiet)", report);
-  AddRow("idle: context switches", absl::StrCat(switches.Text(1), " a second"), "95", report);
-  if (!settings.serf.empty()) ReportPeer(ours, theirs, PrivateMib(peers.pids()), report);
+  IdleCost ours;
+  IdleCost theirs;
+  const absl::Status status = MeasureIdleCosts(settings.serf, agents, &ours, &theirs);
+  if (!status.ok()) return report->AddFailure("idle", status);
+  report->Add({absl::StrCat("idle agent at ", agents, " members: private memory (USS)"), "",
+               ours.memory, theirs.memory});
+  report->Add({"idle: CPU", "", ours.cpu, theirs.cpu});
+  report->Add({"idle: context switches", "", ours.switches, theirs.switches});
+  report->Add({"idle: UDP sent, with IP headers", "", ours.udp, theirs.udp});
+  report->Add(
+      {"idle: TCP", "0 when nothing changes", ours.tcp, theirs.tcp, VerdictOf(!ours.used_tcp)});
 }
 
 }  // namespace muster::bench

@@ -9,6 +9,7 @@
 #include "bench/cluster/agent_log.h"
 #include "bench/cluster/event_traffic.h"
 #include "bench/cluster/order_statistics.h"
+#include "bench/cluster/serf_log.h"
 #include "bench/cluster/usage.h"
 #include "tests/e2e/harness/waiting.h"
 
@@ -57,6 +58,30 @@ TEST(LogFollower, TakesWholeLinesAndFindsTheFirstAfter) {
   EXPECT_EQ(log.Count(0, at_us, [](const LoggedEvent& e) { return e.member == "n2"; }), 2);
   EXPECT_EQ(log.Count(at_us, at_us + 1, [](const LoggedEvent&) { return true; }), 0);
   unlink(path);
+}
+
+TEST(SerfLog, RecordsMembershipEventsWithTheirArrivalTime) {
+  const std::string output =
+      "    2026/01/31 23:59:59 [INFO] serf: EventMemberJoin: n12 127.0.9.12\n"
+      "    2026/01/31 23:59:59 [INFO] memberlist: Suspect n2 has failed, no acks received\n"
+      "    2026/01/31 23:59:59 [INFO] serf: EventMemberFailed: n2 127.0.9.2\n"
+      "    2026/01/31 23:59:59 [INFO] agent: Received event: member-failed\n"
+      "    2026/01/31 23:59:59 [INFO] serf: EventMemberLeave (forced): n2 127.0.9.2\n"
+      "    2026/01/31 23:59:59 [INFO] serf: EventMemberLeave: n3 127.0.9.3\n";
+  const std::vector<std::string> expected = {"member.joined n12", "member.failed n2",
+                                             "member.left n2", "member.left n3"};
+  SerfLog log;
+  const int64_t before_us = e2e::WallMicros();
+  ASSERT_EQ(write(log.write_fd(), output.data(), output.size()), std::ssize(output));
+  std::vector<std::string> seen;
+  e2e::WaitUntil(kTestDeadline, [&] {
+    for (const LoggedEvent& event : log.Take()) {
+      EXPECT_GE(event.wall_us, before_us);
+      seen.push_back(event.type + " " + event.member);
+    }
+    return seen.size() >= expected.size();
+  });
+  EXPECT_EQ(seen, expected);
 }
 
 TEST(Samples, OrderStatistics) {

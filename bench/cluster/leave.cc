@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/cluster/cluster_figures.h"
+#include "bench/cluster/comparison.h"
 #include "bench/cluster/fleet.h"
 #include "src/base/rng.h"
 #include "src/base/status_macros.h"
@@ -14,8 +15,8 @@
 namespace muster::bench {
 namespace {
 
-constexpr Duration kLeaveBudget = Duration::Seconds(60);
-constexpr Duration kExitBudget = Duration::Seconds(10);
+constexpr Duration kLeaveBudget = Duration::Seconds(120);
+constexpr Duration kExitBudget = Duration::Seconds(20);
 // Long enough for a wrong failure report about the member that left.
 constexpr Duration kAfterLeave = Duration::Seconds(7);
 
@@ -52,42 +53,42 @@ absl::Status LeaveOne(Fleet* fleet, size_t leaver, LeaveTimes* times) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<Measurement> LeaveRepeatedly(const Program& program, size_t agents,
+                                            const std::string& profile, int repeats) {
+  Fleet fleet(program, agents, profile);
+  MUSTER_RETURN_IF_ERROR(fleet.StartTogether(kStartBudget).status());
+  Idle(Duration::Seconds(3));
+  LeaveTimes times;
+  Rng rng(agents);
+  for (int i = 0; i < repeats; ++i) {
+    MUSTER_RETURN_IF_ERROR(LeaveOne(&fleet, rng.Below(agents), &times));
+  }
+  if (const size_t down = fleet.CountDown(); down > 0) {
+    return absl::InternalError(absl::StrCat(down, " agents ended by themselves"));
+  }
+  return Measurement{absl::StrCat(times.all_s.Text(3), " s (least / median / most of ",
+                                  times.all_s.size(), "); shown as failed: ", times.shown_failed),
+                     VerdictOf(times.shown_failed == 0)};
+}
+
+void ReportLeave(const Settings& settings, const std::string& profile, Report* report) {
+  const size_t agents = settings.agents > 0 ? settings.agents : 32;
+  const std::string figure =
+      absl::StrCat("graceful leave known at all, N = ", agents, ", ", profile);
+  CompareWithSerf(settings, figure, "never shown as failed", Schedule::kConcurrent, report,
+                  [&](const Program& program) {
+                    return LeaveRepeatedly(program, agents, profile, settings.repeats);
+                  });
+}
+
 }  // namespace
 
 void MeasureLeave(const Settings& settings, Report* report) {
-  const size_t agents = settings.agents > 0 ? settings.agents : 32;
-  for (const char* profile : {"lan", "local"}) {
-    const std::string figure =
-        absl::StrCat("graceful leave known at all, N = ", agents, ", ", profile);
-    Fleet fleet(agents, profile);
-    const absl::StatusOr<StartTimes> started = fleet.StartTogether(kLeaveBudget);
-    if (!started.ok()) {
-      report->AddFailure(figure, started.status());
-      continue;
-    }
-    Idle(Duration::Seconds(3));
-    LeaveTimes times;
-    Rng rng(agents);
-    absl::Status status;
-    for (int i = 0; i < settings.repeats && status.ok(); ++i) {
-      status = LeaveOne(&fleet, rng.Below(agents), &times);
-    }
-    if (const size_t down = fleet.CountDown(); status.ok() && down > 0) {
-      status = absl::InternalError(absl::StrCat(down, " agents ended by themselves"));
-    }
-    if (!status.ok()) {
-      report->AddFailure(figure, status);
-      continue;
-    }
-    Row row;
-    row.figure = figure;
-    row.target = "never shown as failed";
-    row.measured = absl::StrCat(times.all_s.Text(3), " s (least / median / most of ",
-                                times.all_s.size(), "); shown as failed: ", times.shown_failed);
-    row.beside = std::string(profile) == "lan" ? "0.8 s; 0" : "up to 15 s; 8 times";
-    row.verdict = VerdictOf(times.shown_failed == 0);
-    report->Add(row);
-  }
+  ReportLeave(settings, "lan", report);
+}
+
+void MeasureLeaveLocal(const Settings& settings, Report* report) {
+  ReportLeave(settings, "local", report);
 }
 
 }  // namespace muster::bench

@@ -1,3 +1,5 @@
+#include <sys/prctl.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -17,7 +19,7 @@ std::string FigureList() {
   std::string text = "Figures, all of them by default:\n";
   for (const Figure& figure : AllFigures()) {
     std::string name = figure.name;
-    name.resize(14, ' ');
+    name.resize(16, ' ');
     absl::StrAppend(&text, "  ", name, figure.what, "\n");
   }
   return text;
@@ -38,9 +40,9 @@ int Main(int argc, char** argv) {
       ->check(CLI::Range(1, 10'000));
   app.add_option("--repeat", settings.repeats, "starts, leaves, restarts and queries per figure")
       ->check(CLI::Range(1, 10'000));
-  app.add_option("--serf", settings.serf, "a serf binary to measure too: idle, events, query")
+  app.add_option("--serf", settings.serf, "a serf binary to measure in the same run")
       ->check(CLI::ExistingFile);
-  app.add_option("--binary", binary, "the muster program")->check(CLI::ExistingFile);
+  app.add_option("--binary", binary, "the muster program")->take_last()->check(CLI::ExistingFile);
   CLI11_PARSE(app, argc, argv);
   if (!binary.empty()) setenv("MUSTER_BINARY", binary.c_str(), 1);
   if (e2e::MusterBinary().empty()) {
@@ -51,8 +53,9 @@ int Main(int argc, char** argv) {
     std::fprintf(stderr, "no network of our own: %s\n", entered.ToString().c_str());
     return 1;
   }
-  // Medians, measured earlier on the same kind of machine.
-  Report report("Serf 0.9.4");
+  // Transparent huge pages would inflate Serf's heap. All agents inherit this setting.
+  prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+  Report report(settings.serf.empty() ? "Serf (needs --serf)" : "Serf");
   for (const Figure& figure : AllFigures()) {
     if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), figure.name) == wanted.end()) {
       continue;

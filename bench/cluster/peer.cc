@@ -17,22 +17,31 @@ std::string RpcAddress(size_t index) {
 
 std::string Rpc(size_t index) { return "-rpc-addr=" + RpcAddress(index); }
 
+std::string GossipAddress(size_t index) {
+  return absl::StrCat(e2e::AddressOf(kFirstAddress + index), ":", kSerfPort);
+}
+
 }  // namespace
+
+std::vector<std::string> SerfCommand(const std::string& binary, const std::string& profile,
+                                     size_t index, size_t seed) {
+  std::vector<std::string> command = {binary,
+                                      "agent",
+                                      absl::StrCat("-node=n", index + 1),
+                                      "-bind=" + GossipAddress(index),
+                                      Rpc(index),
+                                      "-profile=" + profile,
+                                      "-retry-interval=1s"};
+  if (seed != index) command.push_back("-retry-join=" + GossipAddress(seed));
+  return command;
+}
 
 absl::Status SerfFleet::Start(const std::string& binary, size_t count,
                               const std::function<std::string(size_t index)>& flag_of) {
-  const std::string seed = absl::StrCat(e2e::AddressOf(kFirstAddress), ":7947");
   for (size_t i = 0; i < count; ++i) {
     e2e::ProcessOptions options;
-    options.argv = {binary,
-                    "agent",
-                    absl::StrCat("-node=s", i + 1),
-                    absl::StrCat("-bind=", e2e::AddressOf(kFirstAddress + i), ":7947"),
-                    Rpc(i),
-                    "-profile=lan",
-                    "-retry-interval=1s",
-                    "-log-level=err"};
-    if (i > 0) options.argv.push_back("-retry-join=" + seed);
+    options.argv = SerfCommand(binary, "lan", i, 0);
+    options.argv.push_back("-log-level=err");
     if (flag_of) options.argv.push_back(flag_of(i));
     options.stderr_path = folder_.path() + "/log";
     absl::StatusOr<e2e::Process> process = e2e::Process::Start(options);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -10,8 +11,17 @@
 
 namespace muster::bench {
 
-// Agents of HashiCorp's Serf (Debian package `serf`) with its lan profile. They have their own
-// addresses and port 7947, so that our packet counters do not see them.
+// HashiCorp's Serf (Debian package `serf`) gets its own addresses and port, so that it can run at
+// the same time as Muster, with separate packet filters.
+inline constexpr uint16_t kSerfPort = 7947;
+
+// Returns the command for the Serf agent with this index. It joins through the agent `seed`, unless
+// that is the agent itself.
+std::vector<std::string> SerfCommand(const std::string& binary, const std::string& profile,
+                                     size_t index, size_t seed);
+
+// Serf agents with the lan profile that log only errors, so that logging does not add to their CPU
+// time. Use Fleet to observe membership events.
 class SerfFleet {
  public:
   // Starts `count` agents and waits until each sees all. `flag_of` gives one more flag for each.

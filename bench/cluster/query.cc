@@ -94,7 +94,7 @@ void MeasureQuery(const Settings& settings, Report* report) {
   const absl::StatusOr<QueryTimes> ours = AskMuster(script, count, settings.repeats);
   if (!ours.ok()) return report->AddFailure("query", ours.status());
   Row row{absl::StrCat("a query to ", count, " agents, until the last answer arrives"),
-          "none lost or repeated", QueryText(*ours), "needs --serf",
+          "none lost or repeated", QueryText(*ours), "",
           VerdictOf(ours->lost + ours->repeated == 0)};
   if (settings.serf.empty()) return report->Add(row);
 

@@ -102,6 +102,10 @@ absl::Status Agent::Start(bool with_join) {
   process.environment = options_.environment;
   process.stderr_path = log_path();
   process.stderr_fd = options_.stderr_fd;
+  return StartProcess(process);
+}
+
+absl::Status Agent::StartProcess(const ProcessOptions& process) {
   log_begin_ = ReadFile(log_path()).size();
   absl::StatusOr<Process> started = Process::Start(process);
   if (!started.ok()) return started.status();

@@ -67,6 +67,8 @@ class Agent {
 
   // Starts the program, and does not wait. `with_join` == false leaves out the --join flags.
   absl::Status Start(bool with_join = true);
+  // Starts another program in the agent's place, so that a benchmark can compare the two.
+  absl::Status StartProcess(const ProcessOptions& process);
   // Waits until this run listens: then its API answers.
   bool WaitReady(Duration budget = kTestDeadline);
 

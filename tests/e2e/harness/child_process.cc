@@ -23,6 +23,9 @@ int OpenForAppend(const std::string& path) {
               0600);
 }
 
+// The copy is closed on exec, so that a child of another thread does not inherit it.
+int Duplicate(int fd) { return fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1); }
+
 std::vector<char*> Pointers(const std::vector<std::string>& texts) {
   std::vector<char*> pointers;
   for (const std::string& text : texts) pointers.push_back(const_cast<char*>(text.c_str()));
@@ -74,9 +77,9 @@ absl::StatusOr<Process> Process::Start(const ProcessOptions& options) {
   const std::vector<char*> argv = Pointers(options.argv);
   const std::vector<char*> environment = Pointers(variables);
   const int out =
-      options.stdout_fd >= 0 ? dup(options.stdout_fd) : OpenForAppend(options.stdout_path);
+      options.stdout_fd >= 0 ? Duplicate(options.stdout_fd) : OpenForAppend(options.stdout_path);
   const int err =
-      options.stderr_fd >= 0 ? dup(options.stderr_fd) : OpenForAppend(options.stderr_path);
+      options.stderr_fd >= 0 ? Duplicate(options.stderr_fd) : OpenForAppend(options.stderr_path);
   const pid_t parent = getpid();
   const pid_t pid = out < 0 || err < 0 ? -1 : fork();
   if (pid == 0) BecomeProgram(argv.data(), environment.data(), out, err, parent);

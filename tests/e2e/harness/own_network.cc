@@ -86,8 +86,12 @@ PacketFilter::~PacketFilter() {
   if (active_) Clear().IgnoreError();
 }
 
+std::string PacketFilter::Table() const { return absl::StrCat("inet muster_e2e_", port_); }
+
+std::string PacketFilter::AddRule() const { return absl::StrCat("add rule ", Table(), " input "); }
+
 absl::Status PacketFilter::Replace(const std::string& rules) {
-  const std::string table = "inet muster_e2e";
+  const std::string table = Table();
   std::string script =
       absl::StrCat("add table ", table, "; delete table ", table, "; add table ", table, "; ");
   for (const char* name : {"dropped", "udp_in", "tcp_in"}) {
@@ -102,19 +106,17 @@ absl::Status PacketFilter::Replace(const std::string& rules) {
 absl::Status PacketFilter::DropPercent(int percent) {
   std::string rules;
   for (const char* side : {"dport", "sport"}) {
-    // A packet from port 7946 to port 7946 matches both lines, so the second line must skip it.
+    // A packet with the port on both sides matches both lines, so the second line must skip it.
     const std::string once =
-        strcmp(side, "sport") == 0 ? absl::StrCat("th dport != ", kGossipPort, " ") : std::string();
-    absl::StrAppend(&rules, "add rule inet muster_e2e input meta l4proto { tcp, udp } th ", side,
-                    " ", kGossipPort, " ", once, "numgen random mod 100 < ", percent,
-                    " counter name dropped drop; ");
+        strcmp(side, "sport") == 0 ? absl::StrCat("th dport != ", port_, " ") : std::string();
+    absl::StrAppend(&rules, AddRule(), "meta l4proto { tcp, udp } th ", side, " ", port_, " ", once,
+                    "numgen random mod 100 < ", percent, " counter name dropped drop; ");
   }
   return Replace(rules);
 }
 
 absl::Status PacketFilter::DropUdp() {
-  return Replace(absl::StrCat("add rule inet muster_e2e input udp dport ", kGossipPort,
-                              " counter name dropped drop"));
+  return Replace(absl::StrCat(AddRule(), "udp dport ", port_, " counter name dropped drop"));
 }
 
 absl::Status PacketFilter::Cut(const std::vector<std::string>& left,
@@ -123,33 +125,30 @@ absl::Status PacketFilter::Cut(const std::vector<std::string>& left,
   const std::string b = absl::StrJoin(right, ", ");
   std::string rules;
   for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
-    absl::StrAppend(&rules, "add rule inet muster_e2e input ip saddr { ", from, " } ip daddr { ",
-                    to, " } counter name dropped drop; ");
+    absl::StrAppend(&rules, AddRule(), "ip saddr { ", from, " } ip daddr { ", to,
+                    " } counter name dropped drop; ");
   }
   return Replace(rules);
 }
 
 absl::Status PacketFilter::Blackhole(const std::vector<std::string>& addresses) {
-  return Replace(absl::StrCat("add rule inet muster_e2e input ip daddr { ",
-                              absl::StrJoin(addresses, ", "), " } counter name dropped drop"));
+  return Replace(absl::StrCat(AddRule(), "ip daddr { ", absl::StrJoin(addresses, ", "),
+                              " } counter name dropped drop"));
 }
 
 absl::Status PacketFilter::CountOnly() {
-  return Replace(absl::StrCat("add rule inet muster_e2e input udp dport ", kGossipPort,
-                              " counter name udp_in; add rule inet muster_e2e input tcp dport ",
-                              kGossipPort, " counter name tcp_in; ",
-                              "add rule inet muster_e2e input tcp sport ", kGossipPort,
-                              " counter name tcp_in"));
+  return Replace(absl::StrCat(AddRule(), "udp dport ", port_, " counter name udp_in; ", AddRule(),
+                              "tcp dport ", port_, " counter name tcp_in; ", AddRule(),
+                              "tcp sport ", port_, " counter name tcp_in"));
 }
 
 absl::Status PacketFilter::Clear() {
   active_ = false;
-  return RunNft({"delete table inet muster_e2e"}).status();
+  return RunNft({"delete table " + Table()}).status();
 }
 
-absl::StatusOr<Counter> PacketFilter::Read(const std::string& name) {
-  const absl::StatusOr<std::string> text =
-      RunNft({"-j", "list", "counter", "inet", "muster_e2e", name});
+absl::StatusOr<Counter> PacketFilter::Read(const std::string& name) const {
+  const absl::StatusOr<std::string> text = RunNft({"-j", "list", "counter", Table(), name});
   if (!text.ok()) return text.status();
   const nlohmann::json parsed = nlohmann::json::parse(*text, nullptr, false);
   if (parsed.is_discarded() || !parsed.contains("nftables")) {

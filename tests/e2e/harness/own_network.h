@@ -24,13 +24,14 @@ struct Counter {
   uint64_t bytes = 0;
 };
 
-// Makes network faults with nftables. The rules only match UDP and TCP packets to or from port
-// 7946, except in Blackhole. They match on input, where each loopback packet passes once. Each call
-// replaces the earlier rules.
+// Makes network faults with nftables. The rules only match UDP and TCP packets to or from one port,
+// except in Cut and Blackhole. They match on input, where each loopback packet passes once. Each
+// call replaces the earlier rules for that port.
 class PacketFilter {
  public:
   static constexpr uint16_t kGossipPort = 7946;
 
+  explicit PacketFilter(uint16_t port = kGossipPort) : port_(port) {}
   ~PacketFilter();
 
   // Drops each packet with this probability.
@@ -53,8 +54,12 @@ class PacketFilter {
 
  private:
   absl::Status Replace(const std::string& rules);
-  static absl::StatusOr<Counter> Read(const std::string& name);
+  absl::StatusOr<Counter> Read(const std::string& name) const;
+  std::string Table() const;
+  // Returns the beginning of the command that adds a rule.
+  std::string AddRule() const;
 
+  uint16_t port_;
   bool active_ = false;
 };
 
