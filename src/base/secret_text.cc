@@ -87,7 +87,7 @@ bool IsPaddedKey(std::string_view word, bool ends_there) {
          std::ranges::any_of(key, IsCapital) && std::ranges::any_of(key, IsSmall);
 }
 
-std::vector<absl::string_view> WordsOfValue(std::string_view value) {
+[[gnu::cold]] std::vector<absl::string_view> WordsOfValue(std::string_view value) {
   return absl::StrSplit(ToAbsl(value), absl::ByAnyChar(" \t\r\n"), absl::SkipEmpty());
 }
 

@@ -34,7 +34,7 @@ Error SystemError(int number) {
   }
 }
 
-Error FileError(int number, const std::string& path) {
+[[gnu::cold]] Error FileError(int number, const std::string& path) {
   const std::string fact = std::strerror(number);
   const std::string folder = ShellWord(ParentFolder(path));
   switch (number) {

@@ -68,7 +68,7 @@ std::string_view WithoutComment(std::string_view line) {
   return WithoutBlanks(line.substr(0, std::min(line.find(" #"), line.find("\t#"))));
 }
 
-absl::StatusOr<std::string_view> OnlyValue(std::string_view bytes) {
+[[gnu::cold]] absl::StatusOr<std::string_view> OnlyValue(std::string_view bytes) {
   const absl::StatusOr<std::string_view> text = UserText(bytes);
   if (!text.ok()) return text;
   const std::vector<UserLine> lines = ContentLines(*text);

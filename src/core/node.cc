@@ -12,8 +12,8 @@
 
 namespace muster::core {
 
-Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimePoint now,
-                 RecordPool* pool, const NodeStart& start)
+[[gnu::cold]] Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed,
+                               TimePoint now, RecordPool* pool, const NodeStart& start)
     : turn_(options, std::move(identity), seed, now),
       view_(&turn_, pool, this),
       shown_(view_.table(), options.period, options.tolerance,

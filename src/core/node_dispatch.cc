@@ -104,7 +104,7 @@ void Node::Impl::NoteStall(Duration stall) {
   network_.OnStall(stall);
 }
 
-void Node::Impl::End() {
+[[gnu::cold]] void Node::Impl::End() {
   self_.SetNotes(network_.notes());
   if (reach_.is_reached()) joining_.CancelKnock();
   gossip_.Flush();

@@ -35,7 +35,7 @@ std::string EncodeRequest(const core::Node& node) {
 
 }  // namespace
 
-void AddressProbe::Start(const core::Node& node, const Address& bound) {
+[[gnu::cold]] void AddressProbe::Start(const core::Node& node, const Address& bound) {
   if (std::exchange(is_running_, true)) return;
   const Address& advertised = node.identity().attributes.address;
   request_ = EncodeRequest(node);

@@ -60,7 +60,7 @@ Dialler::Dialler(uv_loop_t* loop, SocketBinder* sockets, StreamTable* streams, P
       flush_(std::move(flush)),
       probe_(streams, [this] { watch_.Check(); }) {}
 
-absl::Status Dialler::Configure(const Driver::Config& config) {
+[[gnu::cold]] absl::Status Dialler::Configure(const Driver::Config& config) {
   std::vector<PeerTarget> targets;
   for (const std::string& text : config.seeds) {
     MUSTER_ASSIGN_OR_RETURN(targets.emplace_back(), PeerTarget::ParseSetting(text));
@@ -195,9 +195,9 @@ std::string Dialler::JoinFailure() const {
   return FormatJoinFailure(tried, error);
 }
 
-void Dialler::JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                            const Error& error, const std::shared_ptr<Batch>& batch,
-                            bool is_retry) {
+[[gnu::cold]] void Dialler::JoinAddresses(const std::string& target,
+                                          const std::vector<Address>& addresses, const Error& error,
+                                          const std::shared_ptr<Batch>& batch, bool is_retry) {
   const auto fail = [&](const Address& address, const Error& failure) {
     ++batch->open;
     posts_.Post([target, failure, batch, address] {
@@ -228,8 +228,8 @@ void Dialler::JoinAddresses(const std::string& target, const std::vector<Address
   batch->End();
 }
 
-void Dialler::Join(const std::vector<std::string>& targets, Driver::JoinResult on_result,
-                   std::function<void()> on_done) {
+[[gnu::cold]] void Dialler::Join(const std::vector<std::string>& targets,
+                                 Driver::JoinResult on_result, std::function<void()> on_done) {
   const auto batch =
       std::make_shared<Batch>(Batch{std::move(on_result), std::move(on_done), targets.size() + 1});
   for (const std::string& text : targets) {

@@ -107,7 +107,7 @@ struct Driver::Impl : StreamTable::Handler {
   bool closed = false;
 };
 
-Driver::Impl::Impl(uv_loop_t* uv_loop, const Config& config)
+[[gnu::cold]] Driver::Impl::Impl(uv_loop_t* uv_loop, const Config& config)
     : loop(uv_loop),
       credentials(config.credentials),
       log_events(config.log_events),
@@ -126,7 +126,7 @@ void Driver::Impl::AddIpv6ForMember(const Address& to) {
   if (!node->members().FindByAddress(to).empty()) sockets.AddIpv6();
 }
 
-absl::Status Driver::Impl::Open(Config* config) {
+[[gnu::cold]] absl::Status Driver::Impl::Open(Config* config) {
   MUSTER_RETURN_IF_ERROR(sealing.Start(credentials, config->identity, log_events));
   sealing.Configure(&config->options);
   config->options.stream_slice_bytes = kSliceBytes;
@@ -335,7 +335,7 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Start(uv_loop_t* loop, Config co
   return driver;
 }
 
-void Driver::Close(std::function<void()> done) {
+[[gnu::cold]] void Driver::Close(std::function<void()> done) {
   MUSTER_CHECK(!impl_->closing);
   impl_->closing = true;
   impl_->events.Clear();

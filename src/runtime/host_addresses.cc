@@ -50,7 +50,7 @@ bool CanListenAt(const Address& address) {
   return fd != -EADDRNOTAVAIL;
 }
 
-std::map<Address, Lifetime> ParseLifetimes(const std::string& table) {
+[[gnu::cold]] std::map<Address, Lifetime> ParseLifetimes(const std::string& table) {
   std::map<Address, Lifetime> lifetimes;
   std::istringstream fields(table);
   std::string digits, index, prefix, scope, interface;

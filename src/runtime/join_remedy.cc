@@ -73,7 +73,7 @@ std::string BindFlag(const Address& address) {
   return absl::StrCat("--bind ", quote, address.ToString(), quote);
 }
 
-Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& own) {
+[[gnu::cold]] Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& own) {
   if (const std::string remedy = RemedyInSettings(error, peer, own); !remedy.empty()) {
     return error.WithRemedy(remedy).WithSetting("--advertise");
   }
@@ -89,7 +89,7 @@ Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& o
   return error;
 }
 
-Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own) {
+[[gnu::cold]] Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own) {
   if (error.Is(errors::kPeerUnreachable)) {
     return ExplainLinkLocal(error.OrTry(RemedyIfUnreachable(peer, own)), peer);
   }

@@ -82,7 +82,7 @@ std::string PlainLine(std::string_view text) {
   return line;
 }
 
-PrintedPeers PrintedPeers::Read(std::string_view output) {
+[[gnu::cold]] PrintedPeers PrintedPeers::Read(std::string_view output) {
   PrintedPeers printed;
   std::set<std::string> seen;
   size_t names = 0;
@@ -120,7 +120,7 @@ bool PeerTarget::IsCommand(std::string_view text) {
          text.find_first_not_of("0123456789", kCommandPrefix.size()) != std::string_view::npos;
 }
 
-absl::StatusOr<PeerTarget> PeerTarget::ParseSetting(std::string_view text) {
+[[gnu::cold]] absl::StatusOr<PeerTarget> PeerTarget::ParseSetting(std::string_view text) {
   if (!IsCommand(text) && text != kCommandPrefix) return Parse(text);
   PeerTarget target;
   target.command = ToStd(absl::StripAsciiWhitespace(ToAbsl(text.substr(kCommandPrefix.size()))));
@@ -131,7 +131,7 @@ absl::StatusOr<PeerTarget> PeerTarget::ParseSetting(std::string_view text) {
   return target;
 }
 
-absl::StatusOr<PeerTarget> PeerTarget::Parse(std::string_view text) {
+[[gnu::cold]] absl::StatusOr<PeerTarget> PeerTarget::Parse(std::string_view text) {
   if (IsCommand(text)) {
     return Malformed(ShowCommand(text.substr(kCommandPrefix.size())),
                      "only --join and 'muster join' can run a command");

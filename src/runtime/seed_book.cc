@@ -63,7 +63,7 @@ void Resolver::Start(uv_loop_t* loop, const Address& local) {
   local_ = local;
 }
 
-void Resolver::Resolve(const PeerTarget& target, Done done) {
+[[gnu::cold]] void Resolver::Resolve(const PeerTarget& target, Done done) {
   if (!target.is_name()) {
     if (CanReach(local_, target.address)) {
       done({target.address}, {});
@@ -112,7 +112,7 @@ void* Resolver::Work(void* shared_desk) {
   return nullptr;
 }
 
-void Resolver::TakeAnswers() {
+[[gnu::cold]] void Resolver::TakeAnswers() {
   std::unique_lock held(desk_->lock);
   const std::vector<NameQuestion> answers = std::exchange(desk_->answers, {});
   held.unlock();
@@ -145,7 +145,8 @@ void Resolver::Close() {
   answered_.Close();
 }
 
-SeedBook::SeedBook(Resolver* resolver, std::vector<PeerTarget> targets) : resolver_(resolver) {
+[[gnu::cold]] SeedBook::SeedBook(Resolver* resolver, std::vector<PeerTarget> targets)
+    : resolver_(resolver) {
   for (PeerTarget& target : targets) {
     Seed& seed = seeds_.emplace_back(Seed{std::move(target), {}});
     if (!seed.target.command.empty()) {

@@ -104,7 +104,8 @@ std::string UnixPathOf(int fd) {
   return is_unix ? address.sun_path : "";
 }
 
-absl::Status BindError(const char* what, const Address& address, int uv_error, const char* flag) {
+[[gnu::cold]] absl::Status BindError(const char* what, const Address& address, int uv_error,
+                                     const char* flag) {
   const std::string failed = absl::StrCat("cannot listen on ", what, " ", address.ToString());
   const Error no_ipv6(errors::kNoIpv6, failed, "this host has no IPv6",
                       absl::StrCat("enable IPv6, or specify an IPv4 address with ", flag));

@@ -21,8 +21,8 @@ seal::DatagramSealer::Identity PreviousRunOf(const core::Identity& identity) {
 
 }  // namespace
 
-StandIn::StandIn(int udp, const core::Identity& identity, const seal::Credentials& credentials,
-                 uint64_t limit_ms)
+[[gnu::cold]] StandIn::StandIn(int udp, const core::Identity& identity,
+                               const seal::Credentials& credentials, uint64_t limit_ms)
     : keys_(credentials.keys == nullptr ? seal::KeyRing() : credentials.keys->Copy()),
       sealer_({&keys_, nullptr, credentials.encryption}, PreviousRunOf(identity),
               &seal::StrongCipher()),

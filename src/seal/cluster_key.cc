@@ -121,7 +121,7 @@ ClusterKey ClusterKey::Make() {
   return ClusterKey(std::move(secret));
 }
 
-absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
+[[gnu::cold]] absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
   KeyRing ring;
   const absl::StatusOr<std::string_view> plain = UserText(text);
   if (!plain.ok()) return plain.status();
@@ -195,7 +195,7 @@ absl::Status KeyRing::Remove(KeyId id) {
   return absl::OkStatus();
 }
 
-Error KeyMismatch(const Credentials& ours, KeyId theirs, bool has_members) {
+[[gnu::cold]] Error KeyMismatch(const Credentials& ours, KeyId theirs, bool has_members) {
   const bool has_key = ours.keys != nullptr && !ours.keys->empty();
   if (theirs == 0) {
     return {errors::kPeerNotSealed, "the peer does not use encryption, but this agent requires it",

@@ -34,7 +34,7 @@ Answer AnswerOfHolder(const auto& message, const UserEvent& event, const Sequenc
 
 }  // namespace
 
-Events::Events(const GuestTools& tools, const Start& start)
+[[gnu::cold]] Events::Events(const GuestTools& tools, const Start& start)
     : turn_(tools.turn),
       only_values_(start.only_values),
       history_(start.events_max, start.bytes_max),

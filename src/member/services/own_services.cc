@@ -102,8 +102,8 @@ void LogMaintenance(const std::string& service, bool has_begun) {
 
 // ---- The last run ----
 
-void OwnServices::Start(const std::vector<ServiceSettings>& configured, const SavedServices& saved,
-                        bool is_same_run) {
+[[gnu::cold]] void OwnServices::Start(const std::vector<ServiceSettings>& configured,
+                                      const SavedServices& saved, bool is_same_run) {
   for (const ServiceSettings& each : configured) {
     Own& own = services_[each.order.key()];
     own.order = each.order;
@@ -124,7 +124,7 @@ void OwnServices::Start(const std::vector<ServiceSettings>& configured, const Sa
   if (!services_.empty()) Changed(false);
 }
 
-void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
+[[gnu::cold]] void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   const size_t owner = PositionOf(entry.owner, kOwnerNames);
   const size_t status = PositionOf(entry.status, kStatusNames);
   Order order(Key{entry.name, static_cast<uint16_t>(entry.port)});
@@ -379,7 +379,7 @@ absl::Status OwnServices::MakeRoom() {
 }
 
 // Names the instances that have been down longest.
-std::string OwnServices::RemedyForLimit() const {
+[[gnu::cold]] std::string OwnServices::RemedyForLimit() const {
   bool are_all_configured = true;
   std::vector<std::pair<TimePoint, std::string>> down;
   for (const auto& [key, own] : services_) {

@@ -35,7 +35,8 @@ std::string RemediesOf(const std::vector<DownService>& named) {
 
 }  // namespace
 
-model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total) {
+[[gnu::cold]] model::Finding ServicesRow(const std::vector<DownService>& named, size_t down,
+                                         size_t total) {
   if (down == 0) {
     return {kServicesRow, total == 1 ? "1 service on this host, none down"
                                      : absl::StrCat(total, " services on this host, none down")};

@@ -69,7 +69,8 @@ struct SavedMaintenance {
   MUSTER_JSON_FIELDS(services, all)
 };
 
-absl::Status WriteMaintenance(const std::string& path, const Maintenance::State& state) {
+[[gnu::cold]] absl::Status WriteMaintenance(const std::string& path,
+                                            const Maintenance::State& state) {
   if (state.services.empty() && !state.of_all && !Exists(path)) return absl::OkStatus();
   SavedMaintenance saved;
   if (state.of_all) saved.all = *state.of_all;
@@ -129,7 +130,7 @@ std::vector<HostId> HostsWithServers(const model::ServiceDirectory& services, bo
   return hosts;
 }
 
-std::optional<model::KeptServer> ReadServerLine(const std::string& line) {
+[[gnu::cold]] std::optional<model::KeptServer> ReadServerLine(const std::string& line) {
   const SavedServer saved = model::ReadAnswer<SavedServer>(line).value_or(SavedServer());
   model::KeptServer server;
   server.instance.name = saved.service;
@@ -170,7 +171,7 @@ void AddServersOf(const std::string& path, std::vector<model::KeptServer>* serve
 
 }  // namespace
 
-absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
+[[gnu::cold]] absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
   MUSTER_ASSIGN_OR_RETURN(SavedServices all, ReadServicesOf(folder + kServicesName));
   MUSTER_ASSIGN_OR_RETURN(SavedServices extended, ReadServicesOf(folder + kExtendedName));
   // An older version has run in between, so nobody has watched these services.
@@ -188,7 +189,7 @@ uint16_t WeightOf(const model::IfSet<int64_t>& saved) {
   return static_cast<uint16_t>(std::clamp<int64_t>(saved.value_or(0), 0, model::kWeightMax));
 }
 
-absl::StatusOr<Maintenance::State> ReadMaintenance(const std::string& folder) {
+[[gnu::cold]] absl::StatusOr<Maintenance::State> ReadMaintenance(const std::string& folder) {
   const std::string path = folder + kMaintenanceName;
   MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
   Maintenance::State state;
@@ -240,7 +241,7 @@ std::vector<HostLines> ServerLists(
   return {make(kServersName, false), make(kAddressedName, true)};
 }
 
-std::vector<model::KeptServer> ReadServers(const std::string& folder) {
+[[gnu::cold]] std::vector<model::KeptServer> ReadServers(const std::string& folder) {
   std::vector<model::KeptServer> servers;
   AddServersOf(folder + kServersName, &servers);
   AddServersOf(folder + kAddressedName, &servers);

@@ -77,9 +77,9 @@ absl::Status CheckOrder(const Order& order, runtime::CheckSource source) {
                "write a duration from 100ms to 1h");
 }
 
-std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& configs,
-                                             std::vector<absl::Status>* problems,
-                                             const Address& host) {
+[[gnu::cold]] std::vector<ServiceSettings> ResolveServices(
+    const std::vector<ServiceConfig>& configs, std::vector<absl::Status>* problems,
+    const Address& host) {
   std::vector<ServiceSettings> services;
   std::map<model::ServiceKey, size_t> indexes;
   for (size_t i = 0; i < configs.size() && problems->size() <= kProblemsMax; ++i) {
