@@ -34,8 +34,9 @@ class FilesTest(LibraryTest):
     def test_it_exports_only_the_functions_of_its_header(self):
         lines = succeed("nm", "--dynamic", "--extern-only", "--defined-only", self.library)
         names = [line.split()[-1] for line in lines.splitlines()]
-        self.assertEqual(sorted(name.split("@@")[0] for name in names),
-                         ["MUSTER_0", "MUSTER_0.11", *functions()])
+        versions = {"MUSTER_0", "MUSTER_0.11"}  # only the GNU linkers add symbols for these
+        self.assertEqual(sorted({name.split("@@")[0] for name in names} - versions), functions())
+        self.assertIn("muster_open@@MUSTER_0", names)
         self.assertIn("muster_owners@@MUSTER_0.11", names)
 
     def test_both_wrappers_have_each_function(self):

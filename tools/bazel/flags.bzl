@@ -6,7 +6,7 @@ use this one, and code of others is compiled without our warnings.
 Folders differ in two ways, which together are their *variant*: the level, and the role.
 """
 
-load("@system//:compiler.bzl", "IS_GCC", "IS_TESTED_COMPILER")
+load("@system//:compiler.bzl", "IS_GCC", "IS_TESTED_COMPILER", "SHRINKING_LINKOPTS")
 
 _FLAGS = [
     "-std=c++20",
@@ -107,6 +107,7 @@ def variants_of_folder(has_cases):
         _setting("normal"): normal,
         _setting("checked"): "quick" if _is_in(_QUICK_WHEN_CHECKED) else usual,
         _setting("files"): "quick",
+        _setting("release"): usual,
         _setting("threads"): "threads" if _is_in(_THREADED) else normal,
         "//conditions:default": usual,
     }
@@ -119,6 +120,16 @@ def flags_of(variant):
 def library_flags():
     """For generated classes that are a part of libmuster.so."""
     return ["-std=c++20"] + _ROLES["code"]
+
+def library_size_linkopts():
+    """Keeps libmuster.so small. Another workspace may use a linker that we have not probed."""
+    return select({
+        _setting("normal"): SHRINKING_LINKOPTS if is_own_workspace() else [],
+        "//conditions:default": [],
+    }) + select({
+        _setting("with_symbols"): [],
+        "//conditions:default": ["-Wl,--strip-all"],
+    })
 
 def common_deps():
     """The checksum of the system, and the files that common_flags() name."""

@@ -37,5 +37,6 @@ def optimised_objects(name, deps):
     return select({
         "//tools/bazel:normal": [name],
         "//tools/bazel:files": [],
+        "//tools/bazel:release": [],
         "//conditions:default": [],
     })
