@@ -75,7 +75,9 @@ def bazel_options() -> list[str]:
             f"--repo_env=CPLUS_INCLUDE_PATH={PREFIX}/include",
             f"--action_env=CPLUS_INCLUDE_PATH={PREFIX}/include",
             f"--action_env=MUSTER_LIBRARIES={hashlib.sha256(contents.encode()).hexdigest()[:16]}",
-            "--copt=-include", f"--copt={COMPATIBILITY}", "--linkopt=-Wl,--as-needed",
+            # Unlike --copt, this follows the precompiled header, which must come first to be used.
+            f"--per_file_copt=.*@-include,{COMPATIBILITY}",
+            f"--copt=-fdebug-prefix-map={PREFIX}=/conda", "--linkopt=-Wl,--as-needed",
             # libmicrohttpd must call ours, also as a shared library; see gnutls_on_demand.cc.
             "--linkopt=-Wl,--export-dynamic-symbol=gnutls_handshake",
             "--linkopt=-Wl,--export-dynamic-symbol=gnutls_record_recv"]
