@@ -34,15 +34,18 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   static absl::StatusOr<std::shared_ptr<Node>> Open(const std::vector<std::string>& settings);
   // Stops the member, and waits for its thread. Call it once.
   static void Close(std::shared_ptr<Node> node);
-  Node();  // use Open() instead
+  Node();  // public only for std::make_shared; use Open() instead
 
-  // Call() and Await() run `command` on the member's thread, and block until it has a result.
+  // Call() and Await() run `command` on the member's thread, and block until its result is known.
+  // With Call(), the command returns the result. With Await(), it passes the result to a callback.
   absl::Status Call(const std::function<absl::Status(RunningMember&)>& command);
   absl::Status Await(const std::function<void(RunningMember&, RunningMember::Done)>& command);
   absl::Status Leave(int ms);
   // Stops the member without leaving the cluster, and wakes all blocked calls.
   void Halt(const char* why);
-  // Logs each warning only once, because a log event can make the application repeat its call.
+  // Logs a warning about an invalid tag or name filter, once for each distinct text. Log lines are
+  // delivered as events, so an application that uses the filter on every event would otherwise
+  // loop.
   void WarnOfFilter(const std::string& warning);
 
   int fd() const { return queue_.fd(); }
@@ -52,7 +55,7 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   uint64_t resets() const { return queue_.overflows(); }
 
  private:
-  // A child of fork() has this object, but not its thread.
+  // Whether the caller is in a child of fork(), where the member's thread does not exist.
   bool is_in_child() const { return getpid() != process_; }
   absl::Status Start(const std::vector<std::string>& texts);
   void Stop(const Error& why);
@@ -69,7 +72,8 @@ class Node final : public std::enable_shared_from_this<Node>, private runtime::L
   runtime::LoopThread thread_;
   std::unique_ptr<RunningMember> member_;     // used only on `thread_`
   std::vector<std::string> filter_warnings_;  // used only on `thread_`
-  // Keeps this object alive forever if Close() cannot join the thread.
+  // A self-reference that Close() sets if it cannot join the thread. This leaks the node on
+  // purpose, because the thread may still use it.
   std::shared_ptr<Node> given_up_;
 };
 

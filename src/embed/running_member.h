@@ -32,14 +32,15 @@ class RunningMember {
     std::function<void(LibraryEvent notice)> tell;
     // Receives the result of a graceful leave, just before the member stops.
     std::function<void(const absl::Status& result)> on_left;
-    // Called when the member begins to shut down. The owner must send no further commands, and the
-    // `done` callbacks of earlier ones may never run.
+    // Called when the member begins to shut down. The owner must not call Join(), Send() or any
+    // other command afterwards, and the `done` callbacks of unfinished commands may never run.
     std::function<void(const Error& why)> on_stop;
   };
 
   RunningMember(uv_loop_t* loop, Settings settings, member::StartKeys keys, Hooks hooks);
 
-  // The caller must eventually call Stop(), even if Start() fails.
+  // Opens the data directory, binds the sockets and starts the member. The caller must eventually
+  // call Stop(), even if Start() fails.
   absl::Status Start();
   void Stop(const Error& why);
   // Closes the sockets directly. Use it only if the event loop will never run again.
@@ -49,7 +50,8 @@ class RunningMember {
 
   void AwaitReady(int ms, Done done);
   void Join(const std::string& host, int ms, Done done);
-  // `done` runs only if the leave times out. Otherwise Hooks::on_left receives the result.
+  // Leaves the cluster gracefully, and then stops the member. Hooks::on_left receives the result.
+  // `done` runs only if leaving takes longer than `ms` milliseconds, with a timeout error.
   void Leave(int ms, Done done);
   void ReplaceKey(std::string key, bool is_forced, Done done);
   absl::Status SetTags(std::vector<std::string> tags);

@@ -13,8 +13,9 @@ namespace muster::embed {
 
 // The encryption keys from the setting `key` or `key-secret`. At most one field is set.
 struct GivenKeys {
-  std::string text;  // `key`, in the format of a key file
-  // `key-secret`: a file that is never written, and may be a symlink or readable by other users.
+  std::string text;  // the value of the `key` setting, in the format of a key file
+  // The file named by the `key-secret` setting. Unlike a `key-file`, it is never written, and may
+  // be a symlink or readable by other users.
   std::string path;
 };
 
@@ -34,7 +35,7 @@ class EventTypeFilter {
 struct Settings : member::Settings {
   static constexpr size_t kTextBytesMax = 4096;
 
-  size_t log_level = 0;  // an index into member::kLogLevels
+  size_t log_level = 0;  // the lowest level to log, as an index into member::kLogLevels
   GivenKeys given_keys;
   EventTypeFilter events;
 };

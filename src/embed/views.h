@@ -42,7 +42,8 @@ struct Roster {
 struct LibraryEvent {
   const char* type = "";
   std::string detail = {};
-  std::string name = {};  // unused for a user event, whose name is in `user`
+  // The service name or the log level. The name of a user event is in `user` instead.
+  std::string name = {};
   std::optional<Peer> peer = {};
   UserEventRef user = nullptr;
   int value = 0;
@@ -53,7 +54,8 @@ struct LibraryEvent {
 
 Roster MembersOf(const member::Member& member);
 Roster ServersOf(const member::Member& member, const std::string& service);
-// Returns the retained values with this name, or all of them if `name` is unset.
+// Returns the retained values (the latest retained event for each name and key). If `name` is set,
+// only values with that event name are returned.
 std::vector<LibraryEvent> RetainedOf(const member::Member& member,
                                      const std::optional<std::string>& name);
 
