@@ -13,9 +13,9 @@
 
 namespace muster::member {
 
-// The graceful shutdown of the agent and the library. Before the node leaves, it waits briefly for
-// a peer to confirm the events that this member has accepted. The leave ends with the node's event
-// kLeaveDone. The owner must call Close() before it closes the driver.
+// Makes a member leave the cluster without losing the user events that it has just sent. It waits
+// up to kDrainTimeout for a peer to acknowledge those events, and then calls Driver::Leave(). The
+// node emits kLeaveDone when it has left. The owner must call Close() before it closes the driver.
 class GracefulLeave {
  public:
   static constexpr Duration kDrainTimeout = Duration::Seconds(2);
@@ -31,7 +31,8 @@ class GracefulLeave {
   // nothing while the member is waiting for a peer to confirm its events.
   absl::Status Begin();
   bool has_begun() const { return !deadline_.is_never(); }
-  // Returns a warning if the node began to leave with unconfirmed events, or else an empty string.
+  // Returns a warning if the member began to leave before any peer had acknowledged its last user
+  // events, or else an empty string.
   const std::string& warning() const { return warning_; }
   void Close() { timer_.Close(); }
 

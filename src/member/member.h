@@ -57,12 +57,13 @@ class Member {
 
   // The owner's callbacks. Neither these nor any other callback passed to Member may be empty.
   struct Hooks {
-    // `user_events` is the saved state of user events. `on_event_reports` receives new events, and
-    // must not call back into the Member.
+    // `user_events` is the initial state of the user event protocol, such as events restored from
+    // disk. `on_event_reports` receives new events, and must not call back into the Member.
     core::events::Start user_events;
     std::function<void(const std::vector<core::EventReport>&)> on_event_reports;
-    // `on_service_change` receives each service event. `on_services_moved` reports changes that
-    // produce no event: those of an address, or of the fallback instances (see KeptServers).
+    // `on_service_change` receives each service event, such as "service.up". `on_services_moved` is
+    // called when the service list changes without an event: an address has changed, or the set of
+    // instances that stay listed although their member is unreachable (see KeptServers).
     std::function<void(const model::ServiceChange&)> on_service_change;
     std::function<void()> on_services_moved;
     // Returns this member's response to `muster status --all`.
@@ -85,13 +86,15 @@ class Member {
   // calls `make_hooks` and binds the sockets. On success, driver(), services() and the other
   // component accessors may be used.
   absl::Status Bind(const std::function<Hooks()>& make_hooks);
-  // Begins to pass each node event to `before`, then to the components, and then to `after`.
-  // Incoming queries wait until the owner calls queries().Open().
+  // Subscribes to the membership events of the protocol node. Each event goes to `before`, then to
+  // this member's components, and then to `after`. Incoming queries wait until the owner calls
+  // queries().Open().
   void Start(std::function<void(TimePoint now, const core::Event&)> before,
              std::function<void(const core::Event&)> after);
 
   // ---- Components ----
-  // The driver provides the member list, and the commands join, away and ping.
+  // Returns the driver that runs the membership protocol on the sockets. Use it to read the member
+  // list, join peers, announce downtime or ping a member.
   runtime::Driver& driver() const { return *driver_; }
   PreSyncValues& user_events() const { return *user_events_; }
   ServiceKeeper& services() const { return *services_; }
@@ -100,7 +103,7 @@ class Member {
   DataOrigin& data_origin() const { return *data_origin_; }
   model::ClusterKeys& cluster_keys() const { return *cluster_keys_; }
   OwnKeys& own_keys() { return keys_; }
-  // The owner also uses this writer for its own files in the data directory.
+  // Returns the writer of the data directory, which the agent also uses for its own files there.
   FolderWriter& folder() { return folder_; }
   OwnIdentity& identity() { return *identity_; }
   // Returns the address that Bind() chose. The advertised address can change later.
@@ -122,13 +125,14 @@ class Member {
 
   // ---- Shutdown ----
   GracefulLeave& leave() const { return *leave_; }
-  // Whether the member has left or was evicted. It is false if the member is only away.
+  // Whether the member has left the cluster or was evicted. It stays false if the member shuts down
+  // during announced downtime (status "away"), because it is expected to return.
   bool has_said_goodbye() const { return has_said_goodbye_; }
   // Stops the health checks of services. Close() also does this.
   void CloseServices();
-  // Closes the sockets, calls `before_flush`, and flushes pending writes. Unless the member has
-  // left first, its peers see a crash. If `clean` is false, the disk hangs and the loop will not
-  // exit.
+  // Closes the sockets, calls `before_flush`, flushes pending writes, and then calls `closed`.
+  // Unless the member has left first, its peers see a crash. `clean` is false if a write is stuck
+  // on a hung disk, in which case the caller must not wait for the event loop to exit.
   void Close(std::function<void()> before_flush, std::function<void(bool clean)> closed);
 
  private:

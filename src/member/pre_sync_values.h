@@ -16,26 +16,29 @@
 
 namespace muster::member {
 
-// Wraps the port for user events, so that a retained value that is set before the initial
-// synchronization still overrides older values that this member has not received yet.
+// Wraps the interface for sending user events, to protect the retained values (the latest event for
+// each name and key) that this member sets before it has fetched the cluster's existing values.
 //
-// A value takes its version from the wall clock, so an older value can win if a clock is wrong. In
-// that case, this class sends the local value again. The owner must pass all event reports to
-// OnReports(), and call Close() at shutdown.
+// A value that is set so early takes its version from the wall clock, so an older value from a peer
+// can overwrite it if a clock is wrong. In that case, this class sends the local value again. The
+// owner must pass all event reports to OnReports(), and call Close() at shutdown.
 class PreSyncValues : public core::events::Port {
  public:
   struct Node {
     core::events::Port* port = nullptr;
-    // Runs a function that may use `port`; see runtime::Driver::Command.
+    // Runs `command` through runtime::Driver::Command(), the only context in which `port` may send.
     std::function<absl::Status(const std::function<void()>& command)> run;
     std::function<bool()> has_all_values;
-    bool has_journal = false;  // if true, the owner calls Written() for each local event
+    // If true, the owner stores each local event on disk, and then calls Written() to release it to
+    // the peers. If false, this class calls Written() itself for the values that it resends.
+    bool has_journal = false;
   };
   PreSyncValues(uv_loop_t* loop, Node node) : node_(std::move(node)), timer_(loop) {}
 
-  // Watches a local value, and resends it if an older one replaces it during the synchronization.
+  // Watches a retained value that this member has set, and resends it if an older value from a peer
+  // overwrites it during the initial synchronization.
   void ProtectValue(const UserEventRef& value) { early_[{value->name, value->key}] = {value}; }
-  // Resends a local value as soon as flow control allows.
+  // Resends a retained value that this member has set, as soon as flow control allows.
   void Repeat(const UserEventRef& value);
   void OnReports(const std::vector<core::EventReport>& reports, const HostId& self);
   void Close() { timer_.Close(); }

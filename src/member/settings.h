@@ -29,7 +29,8 @@ struct Settings {
   // only without --bind.
   bool adds_ipv6 = false;
   Address advertise;
-  // Why `advertise` is unset. The host may get an address later, so this is not a settings error.
+  // The error if no address to advertise was found. CheckSettings() stores it here instead of
+  // failing, because the host may still get an address, for example during boot.
   absl::Status no_address;
   // How to choose the advertised address. It is unset if the user has configured a fixed one.
   std::optional<AddressRule> address_rule;
@@ -40,14 +41,16 @@ struct Settings {
   int min_members = 1;  // the host is not ready while fewer members are up
   bool exit_if_isolated = false;
   wire::Tags tags;               // the member's tags, sorted
-  bool keeps_last_tags = false;  // no tags are configured, so the saved ones are reused
-  std::string data_dir;          // if empty, nothing is saved, and each start is a new member
+  bool keeps_last_tags = false;  // true if no tags are configured, so the saved tags are reused
+  // The data directory. If it is empty, nothing is saved, and the member gets a new id at each
+  // start.
+  std::string data_dir;
   KeySettings keys;
   std::vector<ServiceSettings> services;
-  // True in an agent. False in the library, whose services end with the application and are not
-  // saved.
+  // Whether this member is a host's agent, which saves its services across restarts. It is false in
+  // the embedded library, whose services end with the application.
   bool serves_host = true;
-  std::vector<std::string> notes;  // for the log: values that were chosen automatically
+  std::vector<std::string> notes;  // startup log messages about automatically chosen values
 };
 
 // Validates `config` and fills `settings`, except for `data_dir`, `keys` and `services`, which the
@@ -56,7 +59,8 @@ struct Settings {
 std::vector<absl::Status> CheckSettings(const Config& config, const HostFacts& host,
                                         Settings* settings);
 
-// These steps of CheckSettings() do not depend on the host, and can be called separately.
+// These parts of CheckSettings() validate the tags, the join options and the timing options. They
+// need no HostFacts, so they can also be called separately.
 absl::Status ResolveTags(const Config& config, Settings* settings);
 absl::Status ResolveJoin(const Config& config, Settings* settings);
 absl::Status ResolveTiming(const Config& config, Settings* settings);
@@ -66,7 +70,7 @@ std::vector<Address> SeedAddresses(const std::vector<std::string>& seeds);
 
 // ---- Helpers for the options that the agent or the library adds ----
 
-inline constexpr size_t kListEntriesMax = 10'000;  // the most values of a repeatable option
+inline constexpr size_t kListEntriesMax = 10'000;  // the limit on values of a repeatable option
 absl::Status CheckCount(const char* what, const char* flag, size_t count, size_t limit,
                         const char* remedy);
 absl::StatusOr<Duration> ParseTimeSetting(const char* flag, const std::string& value);

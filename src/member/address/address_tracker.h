@@ -26,8 +26,9 @@ class AddressTracker {
                  std::vector<Address> former)
       : rule_(std::move(rule)), peers_(std::move(seeds)), former_(std::move(former)) {}
 
-  // Returns the address to advertise at startup. It can differ from `configured`, which was chosen
-  // without considering the routes to the former peers.
+  // Returns the address to advertise at startup. Unless the user has fixed the address, the result
+  // can differ from `configured`, because it also considers the routes to the peers that were known
+  // before the restart.
   absl::StatusOr<Address> ChooseFirst(const Address& configured);
   // Starts watching the host's addresses. `driver` must remain valid until Close() has returned.
   void Start(runtime::Driver* driver);
@@ -41,6 +42,7 @@ class AddressTracker {
  private:
   const Address& advertised() const { return driver_->node().identity().attributes.address; }
   void ScheduleAddressCheck();
+  // Checks the host's current addresses, changes the advertised one if needed, and updates fault().
   void Look();
   std::vector<Address> MemberAddresses() const;
   bool PeersUseOtherIpVersion() const;
@@ -50,12 +52,13 @@ class AddressTracker {
   void UpdateAddressFault(bool is_gone);
 
   const std::optional<AddressRule> rule_;
-  std::vector<Address> peers_;  // seeds and other join targets, the latest first
+  std::vector<Address> peers_;  // the addresses that this member tries to join, newest first
   const std::vector<Address> former_;
   runtime::Driver* driver_ = nullptr;  // null unless addresses are being watched
   runtime::AddressWatch watch_;
   std::optional<runtime::Timer> timer_;
-  // The address that was advertised when the first peer appeared. It is unset until then.
+  // The preferred address: normally the one that was advertised when the first peer joined, and
+  // unset until then. If the host loses this address and regains it, the choice is made again.
   Address home_;
   bool leads_to_peer_ = false;
   // Whether the host ever had the advertised address. Behind a NAT, it never does.

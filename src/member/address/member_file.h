@@ -16,8 +16,8 @@
 
 namespace muster::member {
 
-// Formats one line of members.jsonl, without the newline. `saved_us` is the Unix time at which the
-// file is written; the member's age is relative to it.
+// Formats one line of members.jsonl, without the newline. `saved_us` is the current Unix time in
+// microseconds, which converts `member.age_s` into the time at which the member failed or left.
 std::string MemberLine(const wire::Update& member, int64_t saved_us);
 // Parses a line of members.jsonl. Returns nullopt if it is corrupt.
 std::optional<wire::Update> ReadMemberLine(std::string_view line, int64_t saved_us);
@@ -27,8 +27,9 @@ struct FormerMembers {
   std::vector<wire::Update> members;
   std::vector<Address> other_peers;  // peers in the identity file that are not in `members`
 };
-// Reads members.jsonl, blocking on disk I/O, and logs any errors. `peers` comes from the identity
-// file. If it is empty, the host is new or has changed clusters, so the saved list is ignored.
+// Reads members.jsonl, blocking on disk I/O, and logs any errors. `peers` has the peer addresses
+// saved in the identity file. If there are none, the host is new or has changed clusters, so
+// members.jsonl is ignored.
 FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Address>& peers);
 
 // Saves the member list in members.jsonl, so that a restarted member can rejoin its cluster. The
@@ -40,8 +41,9 @@ class MemberFile {
   MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers);
 
   void OnEvent(const core::Event& event);
-  // Call this before a shutdown or restart. It rewrites the file even if nothing has changed,
-  // because the age of the entries is computed from the file's modification time.
+  // Call this before a shutdown or restart. It rewrites an existing file even if nothing has
+  // changed, because the next start uses the file's modification time to compute how long each
+  // failed or departed member had been gone.
   void Save();
 
  private:

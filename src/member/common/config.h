@@ -6,10 +6,11 @@
 
 namespace muster::member {
 
-// The location of a [[service]] or [[handler]] table in the config files, for error messages.
-// `index` is its zero-based position among all tables of the same kind.
+// The location of a [[service]] or [[handler]] table in the config files, for error messages. The
+// methods take the table's zero-based `index` among all tables of its kind, which they use only if
+// the file is unknown.
 struct TablePlace {
-  // Returns a text such as "number 2" or "number 2 of /etc/muster/muster.d/web.toml".
+  // Formats the position, as in "number 2" or "number 2 of /etc/muster/muster.d/web.toml".
   std::string Short(size_t index) const {
     return Number(index) + (is_in_folder ? " of " + file : "");
   }
@@ -35,7 +36,8 @@ struct ServiceConfig {
   std::string every = "2s";
   std::vector<std::string> tags = {};  // each tag is KEY=VALUE
   std::string failures = {};
-  // The non-empty attributes from model::ServiceFields() that have no field above, by config key.
+  // The table's other non-empty settings, such as "weight", by config key. model::ServiceFields()
+  // lists the possible keys.
   std::map<std::string, std::string> attributes = {};
   TablePlace place = {};
 
@@ -45,25 +47,25 @@ struct ServiceConfig {
 // The unvalidated options of a member, named after the flags of `muster agent`. CheckSettings()
 // converts them into Settings. An empty string means that the option was not given.
 struct Config {
-  std::string name;                 // --name
-  std::string cluster = "default";  // --cluster
-  std::string bind;                 // --bind IP[:PORT]
-  std::string advertise;            // --advertise IP[:PORT], or an interface
-  std::vector<std::string> join;    // --join HOST[:PORT], repeated
-  std::string join_timeout;         // --join-timeout DURATION; not given: keep trying
-  std::string profile = "lan";      // --profile local|lan|wan
-  std::string tolerance;            // --tolerance DURATION
-  std::string restart_grace;        // --restart-grace DURATION
-  std::string forget_after;         // --forget-after DURATION; not given: 24h
-  std::vector<std::string> tags;    // --tag k=v, repeated
-  std::string zone;                 // --zone NAME
-  std::string data_dir;             // --data-dir DIR
-  std::string key_file;             // --key-file FILE; not given: "keys" in the data folder
-  std::string encryption;           // --encryption off|accept|on; not given: on with a key
-  std::string max_members;          // --max-members N
-  std::string min_members;          // --min-members N; not given: 1
-  std::string on_isolation;         // --on-isolation report|exit; not given: report
-  bool no_batch = false;            // --no-batch
+  std::string name;
+  std::string cluster = "default";
+  std::string bind;               // the IP[:PORT] to listen on
+  std::string advertise;          // the IP[:PORT] or interface at which peers reach this member
+  std::vector<std::string> join;  // the peers to join, each as HOST[:PORT]
+  std::string join_timeout;       // how long to try to join; unlimited by default
+  std::string profile = "lan";    // the timing preset: "local", "lan" or "wan"
+  std::string tolerance;          // the failure detection timeout, such as "5s"
+  std::string restart_grace;  // how long a crashed agent has to restart before it is marked failed
+  std::string forget_after;   // how long failed and departed members stay listed; 24h by default
+  std::vector<std::string> tags;  // the member's tags, each as KEY=VALUE
+  std::string zone;               // the member's failure domain, such as an availability zone
+  std::string data_dir;
+  std::string key_file;      // the encryption key file; by default "keys" in `data_dir`
+  std::string encryption;    // "off", "accept" or "on"; by default "on" if there is a key
+  std::string max_members;   // the size limit of the member list
+  std::string min_members;   // how many members must be up for readiness; 1 by default
+  std::string on_isolation;  // what to do if no peer responds: "report" (default) or "exit"
+  bool no_batch = false;     // report membership changes immediately instead of in batches
 
   // Whether the config file has a `tag` setting or a [tags] table, even an empty one.
   bool has_tags_in_file = false;

@@ -33,12 +33,12 @@ namespace muster::member {
 class FolderWriter {
  public:
   enum File : uint8_t { kIdentity, kEvents, kHistory, kServices, kMembers, kServers, kFiles };
-  // The default time that Flush() waits for each job.
+  // How long Flush() waits for each job by default, before it concludes that the disk is hung.
   static constexpr uint64_t kPatienceMs = 1000;
 
   static constexpr uint64_t kSaveMs = 2000;
 
-  using Job = std::function<absl::Status()>;  // runs on the worker thread
+  using Job = std::function<absl::Status()>;  // writes a file, on the worker thread
   using Done = std::function<void(const absl::Status& written)>;
 
   // If `path` is empty, the member has no data directory, and a KeptFile writes nothing.
@@ -79,19 +79,22 @@ class FolderWriter {
   // Records the result of a write that did not go through Write().
   void Note(File file, const absl::Status& written);
 
-  // Writes this file's pending changes. `done` runs later on the loop, with an error if the write
-  // fails or takes longer than kSaveMs.
+  // Writes the pending changes of `file` now. `done` runs later on the event loop, with an error if
+  // the write fails or takes longer than kSaveMs.
   void Save(File file, Done done);
   const absl::Status& outcome(File file) const { return outcomes_[file]; }
 
-  // Registers the callback with which Flush() and Save() start writing this file's pending changes.
+  // Registers the callback that Flush() and Save() use to start writing the pending changes of
+  // `file`.
   void OnFlush(File file, std::function<void()> hurry) { hurry_[file] = std::move(hurry); }
   // Writes all pending changes before a restart or shutdown. `flushed` runs later on the loop,
-  // unless another Flush() begins first. If `clean` is false, the disk hangs and the loop will not
-  // exit.
+  // unless another Flush() begins first. `clean` is false if a job took longer than `patience_ms`.
+  // The caller must then not wait for the event loop to exit, because the stuck job keeps it
+  // running.
   void Flush(std::function<void(bool clean)> flushed, uint64_t patience_ms = kPatienceMs);
 
  private:
+  // A call of Save() that is waiting for its write to finish.
   struct Saver {
     File file;
     uint64_t until_ms;
@@ -111,12 +114,12 @@ class FolderWriter {
   std::array<absl::Status, kFiles> outcomes_;
   std::array<std::function<void()>, kFiles> hurry_;
   std::optional<uint64_t> wait_limit_ms_;
-  std::shared_ptr<Awaited> awaited_;  // the last job of Await()
+  std::shared_ptr<Awaited> awaited_;  // the progress of the job that Await() started last
   uint64_t flushes_ = 0;
   std::function<void(bool clean)> flushed_;
   uint64_t patience_ms_ = kPatienceMs;  // the per-job timeout of the last Flush()
   runtime::Timer patience_;
-  std::deque<std::shared_ptr<Saver>> savers_;  // oldest first
+  std::deque<std::shared_ptr<Saver>> savers_;  // the unfinished calls of Save(), oldest first
   runtime::Timer late_saves_{loop_, runtime::Timer::kBackground};
 };
 
@@ -125,7 +128,8 @@ class FolderWriter {
 // alive until the loop has exited.
 class KeptFile {
  public:
-  // The minimum interval between two snapshots of a list, and the delay before a retry.
+  // The delay before a failed write is retried. DelayFor() also uses it as the minimum interval
+  // between two writes.
   static constexpr uint64_t kPauseMs = 5000;
 
   // `snapshot` runs on the event loop when a write is due, and returns the job that writes the

@@ -24,8 +24,10 @@ namespace muster::member {
 // A long list is split into several jobs, so that the event loop never copies all of it at once.
 class HostLines {
  public:
+  // A file with at most this many hosts is always rewritten, and has no change log.
   static constexpr size_t kShortMax = 64;
   static constexpr size_t kHostsAtOnce = 2048;
+  // The main file is rewritten once the change log has more than this many entries per host.
   static constexpr size_t kChangesPerHost = 4;
 
   // Returns one host's lines, each with its newline. It runs on the worker thread, so it must own
@@ -40,11 +42,12 @@ class HostLines {
   HostLines(std::string path, Source source);
 
   void NoteChange(const HostId& host);
-  // Makes the next save rewrite the entire file, because older releases do not read the change log.
+  // Makes the next save rewrite the main file instead of appending to the change log. This is
+  // needed before a shutdown, because the next start may run an older release that ignores the log.
   void RequestFullRewrite();
   // Returns the next write job. The caller must run the jobs in the order of their creation.
   FolderWriter::Job NextJob();
-  // Whether the save in progress needs another job.
+  // Whether the current save is incomplete, so that the caller must call NextJob() again.
   bool has_more() const { return next_ < hosts_.size(); }
 
  private:
@@ -63,12 +66,14 @@ class HostLines {
 // reports errors. The owner must call NoteChange() whenever the lines of a host change.
 class KeptLists {
  public:
-  // `before` runs on the event loop at the start of each save.
+  // Write results for all `lists` are recorded in `folder` under `file`. `before` runs on the event
+  // loop at the start of each save.
   KeptLists(
       FolderWriter* folder, FolderWriter::File file, std::vector<HostLines> lists,
       std::function<void()> before = [] {});
 
-  // Schedules a save within `within_ms`. `list` is an index into the constructor's `lists`.
+  // Records that the lines of `host` have changed, and schedules a save within `within_ms`. `list`
+  // is an index into the constructor's `lists`.
   void NoteChange(size_t list, const HostId& host, uint64_t within_ms);
   uint64_t DelayFor(size_t members) const { return file_.DelayFor(members); }
   // Immediately queues a full rewrite of all lists. Call it before a shutdown.

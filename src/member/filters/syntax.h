@@ -11,7 +11,8 @@
 
 namespace muster::filters {
 
-// A parsed tag filter: KEY, KEY=VALUE, !KEY or KEY!=VALUE. The parsed text must outlive it.
+// A parsed tag filter: KEY, KEY=VALUE, !KEY or KEY!=VALUE. The fields point into the parsed text,
+// which the caller must keep alive.
 struct TagCondition {
   std::string_view key;
   std::optional<std::string_view> value = {};
@@ -19,8 +20,8 @@ struct TagCondition {
 };
 
 bool IsTagKey(std::string_view key);
-// Parses a tag filter. Only a valid tag key can be negated, so that a malformed filter selects
-// nothing instead of everything.
+// Parses a tag filter. "!" counts as negation only if the key is valid. Otherwise a malformed
+// filter would select every member, because no member has the invalid key.
 TagCondition ParseTag(std::string_view text);
 
 // Parses the tags of a service into sorted key-value pairs. Each text is KEY=VALUE, or KEY for an
@@ -33,9 +34,9 @@ std::vector<std::string_view> SplitGlobs(std::string_view text);
 
 // The kind of name that a glob is matched against.
 enum class Names : uint8_t {
-  kMembers,   // NAME or NAME~ID
-  kServices,  // NAME or NAME:PORT; the filter is a list of globs
-  kEvents,    // names of user events, queries and cursors
+  kMembers,   // member names: NAME, or NAME~ID if several members share a name
+  kServices,  // service names: NAME or NAME:PORT; the filter may list several globs
+  kEvents,    // names of user events, queries and cursors (saved positions of event readers)
   kAny,       // any name that can appear in the event stream
 };
 

@@ -7,7 +7,7 @@
 
 namespace muster::model {
 
-// Whether the agent can write its data folder.
+// Whether the agent can write to its data directory.
 struct DataFolderState {
   std::string path;
   Error error;      // set while the last write of any file has failed
@@ -18,10 +18,11 @@ struct DataFolderState {
 struct Finding {
   std::string name;
   std::string finding;
-  // The suggested fix. If it is not empty, the check has found a problem. Any lines after the first
-  // are the suggested content of a file.
+  // The suggested fix, which is non-empty only if the check has found a problem. If the fix is to
+  // write a file, the first line is the instruction, and the remaining lines are the file's
+  // content.
   std::string remedy = {};
-  bool is_wrong = false;  // marks a problem even if `remedy` is empty
+  bool is_wrong = false;  // if true, the check has found a problem even if `remedy` is empty
 };
 
 }  // namespace muster::model

@@ -19,7 +19,7 @@ namespace muster::model {
 // The status that a member reports about itself for `muster status --all`.
 struct MemberSummary {
   Duration uptime = Duration();
-  std::string not_ready = {};  // the reasons, separated by ", "; empty if the member is ready
+  std::string not_ready = {};  // why the member is not ready, joined by ", "; empty if ready
   uint32_t health = 0;
   uint32_t members_up = 0;  // how many members the reporting member sees as up
   uint32_t services = 0;    // the number of services on the reporting member
@@ -28,18 +28,20 @@ struct MemberSummary {
   uint64_t bytes_in = 0;
 };
 
-// The interface through which the API sends queries, and lets applications respond to those of
-// other members. Use it only on the event loop's thread. Callbacks run later on the loop, never
-// inside a call, and may release their own handle. A handle may outlive this object.
+// The interface through which the API sends queries to other members, and lets local applications
+// respond to incoming queries. Use it only on the event loop's thread. Callbacks run later on the
+// loop, never inside a call. Ask() and Serve() return a Handle that keeps the operation active. A
+// callback may release its own handle, and a handle may outlive this object.
 class Queries {
  public:
   virtual ~Queries() = default;
   using Handle = std::shared_ptr<void>;
 
   // ---- Sending queries ----
-  // The built-in query for a MemberSummary. Users cannot send it, because the name is not valid.
+  // The name of the built-in query that requests a MemberSummary. It cannot collide with a user's
+  // query, because user-defined names cannot contain parentheses.
   static constexpr std::string_view kSummary = "(status)";
-  // Decodes a response to kSummary. Returns nullopt if it is malformed.
+  // Decodes a member's response to the built-in query kSummary. Returns nullopt if it is malformed.
   virtual std::optional<MemberSummary> ReadSummary(std::string_view data) const = 0;
 
   struct Listener {
@@ -54,19 +56,20 @@ class Queries {
   struct Incoming {
     uint64_t id = 0;
     HostId from;
-    std::string name;  // satisfies IsEventName()
+    std::string name;  // the query's name, already validated with IsEventName()
     std::string payload;
-    TimePoint until;  // the sender's deadline
+    TimePoint until;  // when the sender stops waiting for the response
   };
   using NameFilter = std::function<bool(std::string_view name)>;
-  // Passes queries whose name matches to `take`, until the handle is released; any that it has not
-  // answered by then fail. Each query goes to one responder: a matching [[handler]] if there is
-  // one, or else the matching caller of Serve() with the fewest open queries.
+  // Registers a responder: `take` receives the incoming queries that match `name`, and must respond
+  // with Answer(). Releasing the handle unregisters the responder and fails its unanswered queries.
+  // Each query goes to only one responder: a matching [[handler]] from the config file if there is
+  // one, or else the matching caller of Serve() with the fewest unanswered queries.
   virtual Handle Serve(NameFilter name, std::function<void(const Incoming&)> take) = 0;
   // Responds to a query that was received through Serve(). Returns false if it is not pending.
   virtual bool Answer(uint64_t id, core::QueryResult result) = 0;
 
-  // Counts this member's responses since it started, except those to kSummary.
+  // Counts the outcomes of incoming queries since startup, excluding the built-in query kSummary.
   struct Stats {
     uint64_t answered = 0;
     uint64_t failed = 0;

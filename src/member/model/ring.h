@@ -10,8 +10,8 @@
 
 namespace muster::model {
 
-// The hashes of a member or service instance that can own shard keys. They do not depend on the
-// key, so callers can compute them once for many calls of FindOwners().
+// A member or service instance to which FindOwners() can assign shard keys, reduced to the hashes
+// of its attributes. The hashes do not depend on the shard key, so callers can compute them once.
 struct OwnerCandidate {
   // Computes the hashes, ignoring the "~ID" suffix that distinguishes members with the same name.
   static OwnerCandidate Of(std::string_view name, std::string_view zone, const Address& address);
@@ -19,8 +19,9 @@ struct OwnerCandidate {
   uint64_t name = 0, zone = 0, port = 0, address = 0;
 };
 
-// Returns the indexes in `places` of the key's first `count` owners, at most one for each name.
-// Clients implement the same algorithm from src/manual/owners.md, so the result must never change.
+// Assigns the shard key `key` to up to `count` candidates by rendezvous hashing, and returns their
+// indexes in `places`, best first. The owners have distinct member names, and are spread across
+// zones. Clients implement this algorithm too (src/manual/owners.md), so it must never change.
 std::vector<size_t> FindOwners(std::string_view key, absl::Span<const OwnerCandidate> places,
                                size_t count);
 

@@ -16,25 +16,29 @@
 
 namespace muster::member {
 
-// Exchanges with other members which cluster their stored events and values come from. After the
-// cluster name changes, an agent uses this to distinguish a rename from a move to another cluster.
-// The owner must forward membership changes, event reports and incoming questions.
+// Asks other members which cluster their stored events and retained values come from, and responds
+// when they ask this member. After its `cluster` setting changes, an agent uses the responses to
+// decide whether the cluster was renamed or this host was moved to another cluster. The owner must
+// call OnChange(), OnReports() and OnQuestion() for membership changes, events and requests.
 class DataOrigin {
  public:
-  // Handles a peer's request about the origin of this member's data. It returns a response in which
-  // the origin fields are set, and DataOrigin fills in the other fields.
+  // Handles a peer's request about which cluster this member's stored data comes from. The handler
+  // sets `stage`, `origin`, `is_same_name` and `knows_origin`, and DataOrigin sets the other
+  // fields.
   using Keeper = std::function<OriginAnswer(const HostId& from, const OriginQuestion&)>;
 
   // The three arguments must remain valid for as long as this object is used.
   DataOrigin(Questions* questions, runtime::Driver* driver, const core::events::Port* events);
 
-  // Sets the request handler with which an agent persists the origin of its data. Without a
-  // handler, the origin is kept only in memory.
+  // Sets the handler for incoming OriginQuestions. An agent sets one, so that it can store on disk
+  // which cluster its data comes from. Without a handler, that information is kept only in memory.
   void SetKeeper(Keeper keeper) { keeper_ = std::move(keeper); }
-  // Call this after the stored data were archived. The member then reports itself as new.
+  // Call this after the previous cluster's events were archived. Later responses then describe this
+  // member as a new host, which had neither peers nor retained values when it started.
   void BeginAnew() { had_values_ = was_member_ = false; }
 
-  // Call this when the member list changes, so that the first peer is recorded.
+  // Call this when the member list changes. It records the first peer that this member connects to,
+  // for OriginAnswer::first_peer.
   void OnChange();
   void OnReports(const std::vector<core::EventReport>& reports);
   // Responds to another member's request. Returns false if the request is not an OriginQuestion.

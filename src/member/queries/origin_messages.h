@@ -17,35 +17,39 @@ namespace muster::member {
 struct Origin {
   std::string cluster;
   HostId host;
-  // The intermediate name, if the name changed again before the first rename was complete. The
-  // other hosts may have completed that rename since.
+  // The intermediate name B, if the cluster name changed from A to B to C before this host
+  // completed the first rename. Hosts that did complete that rename report B as their `cluster`.
   std::string via = {};
 
   bool SharesNameWith(const Origin& other) const;
 };
 
-// The state of a member's data after the name change. The numbers are part of the wire format.
+// What a member has done with the events that it stored under a previous cluster name. The numbers
+// are part of the wire format.
 enum class OriginStage : uint8_t {
-  kNone = 0,      // the member has no data from before a name change
-  kPending = 1,   // the member has not shared the data under the new name
-  kShared = 2,    // the data is shared with some members, but the rename is not complete
-  kRenamed = 3,   // the rename is complete
+  kNone = 0,      // the member has no data from a previous cluster name
+  kPending = 1,   // the member has not yet shared its old data under the new cluster name
+  kShared = 2,    // some members may receive the old data, but the cluster rename is not complete
+  kRenamed = 3,   // the cluster rename is complete, so all members may receive the old data
   kArchived = 4,  // the data is archived, because the member was moved to another cluster
 };
 
+// A request that asks a member which cluster its stored events come from.
 struct OriginQuestion {
-  Origin origin;  // the origin of the sender's data
-  // If true, the sender accepts the recipient as a new host of the renamed cluster, and the
-  // recipient must restrict access to the data as the sender does.
+  Origin origin;  // the cluster that the sender's stored events come from
+  // If true, the sender treats the recipient as a new host of the cluster that is being renamed.
+  // The recipient must adopt `origin` as its own, and withhold that cluster's data from unrelated
+  // members until the rename is complete.
   bool is_invitation = false;
 };
 
 // The response to an OriginQuestion. All fields describe the responding member.
 struct OriginAnswer {
   OriginStage stage = OriginStage::kNone;
-  HostId origin;              // the Origin::host of the responder's data
-  bool is_same_name = false;  // the responder's and the sender's Origin share a cluster name
-  bool knows_origin = false;  // the sender's Origin::host is a former peer of the responder
+  HostId origin;  // a host that identifies the responder's previous cluster
+  // The responder and the requester have a previous cluster name in common.
+  bool is_same_name = false;
+  bool knows_origin = false;  // the Origin::host in the request is a former peer of the responder
   bool has_data = false;      // the responder has at least one retained value
   bool has_journal = false;   // the responder stores events on disk; false in the library
   // The first peer that the responder connected to under the current cluster name. Zero if there is
@@ -56,7 +60,9 @@ struct OriginAnswer {
   bool had_values = false;
 };
 
-// The parsers ignore extra words at the end, and return nullopt for any other kind of message.
+// These functions convert the messages to and from their wire format, a line of space-separated
+// words. The parsers ignore extra words at the end, and return nullopt for a malformed message or
+// one of another type.
 std::string ToText(const OriginQuestion& question);
 std::optional<OriginQuestion> ParseOriginQuestion(std::string_view text);
 std::string ToText(const OriginAnswer& answer);

@@ -32,7 +32,7 @@ class QueryHub : public model::Queries {
   struct Options {
     uv_loop_t* loop = nullptr;
     core::asking::QueryPort* port = nullptr;
-    // Runs a function that may use `port`; see runtime::Driver::Command.
+    // Runs `command` through runtime::Driver::Command(), the only context in which `port` may send.
     std::function<absl::Status(const std::function<void()>& command)> run;
     std::function<model::MemberSummary()> summary;
     // The permanent responders. Each query is offered to them in order, before any responder that
@@ -41,14 +41,17 @@ class QueryHub : public model::Queries {
   };
   explicit QueryHub(Options options);
 
-  // Appends a responder to Options::takers.
+  // Adds a permanent query responder after those in Options::takers. It must live until Close().
   void AddTaker(QueryTaker* taker) { options_.takers.push_back(taker); }
 
-  // Queues the node's reports, which are handled in the next iteration of the event loop.
+  // Receives incoming queries, responses and query completions from the protocol node. They are
+  // handled in the next loop iteration, because the driver must not be called from its own
+  // callback.
   void OnReports(const std::vector<core::QueryReport>& reports);
 
-  // Starts dispatching queries, including those that arrived earlier. For the duration of
-  // `patience`, a query without a responder waits for a matching call of Serve().
+  // Starts dispatching incoming queries, including those that arrived earlier. Until `patience` has
+  // passed, a query without a responder waits for a matching Serve() instead of being rejected,
+  // which gives applications time to reconnect after a restart.
   void Open(Duration patience);
   // Fails all pending incoming queries with the message `detail`, and new ones until the next
   // Open().
@@ -69,7 +72,9 @@ class QueryHub : public model::Queries {
     NameFilter name;
     std::function<void(const Incoming&)> take;
     size_t open = 0;
-    uint64_t last_turn = 0;  // the value of `turns_` when this responder last received a query
+    // The value of the dispatch counter `turns_` when this responder last received a query. Among
+    // equally busy responders, the one with the lowest value gets the next query.
+    uint64_t last_turn = 0;
   };
   // An incoming query that has no response yet. Exactly one field is set.
   struct Pending {
@@ -87,7 +92,8 @@ class QueryHub : public model::Queries {
   void OfferAll();
   std::shared_ptr<Program> ChooseProgram(std::string_view name) const;
   void EndProgram(const std::shared_ptr<Program>& program);
-  // Returns a copy of the ids, because responding to a query can modify `pending_`.
+  // Returns the keys of `pending_`, so that a loop can respond to queries, which erases their
+  // entries.
   std::vector<uint64_t> PendingIds() const;
   // Removes an incoming query from `pending_`. Returns false if the query was not pending.
   bool Remove(uint64_t id);
@@ -98,15 +104,15 @@ class QueryHub : public model::Queries {
   runtime::PostQueue posts_;
   runtime::Timer patience_;
   bool is_open_ = false;
-  std::optional<std::string> suspension_;  // the message of Suspend(), while suspended
+  std::optional<std::string> suspension_;  // the error for incoming queries after Suspend()
   std::map<uint64_t, std::shared_ptr<const Listener>> asked_;
   std::map<uint64_t, Pending> pending_;
   std::vector<std::shared_ptr<Program>> programs_;
   uint64_t turns_ = 0;
   Stats stats_;
-  // Handles use this to detect that the hub is gone. It is declared last so that it expires before
-  // the callbacks above are destroyed, because they can own handles.
-  std::shared_ptr<bool> shared_state_ = std::make_shared<bool>();
+  // Each Handle has a weak pointer to this, to detect that the hub was destroyed. It is declared
+  // last so that it expires first, because destroying the stored callbacks can release handles.
+  std::shared_ptr<bool> life_ = std::make_shared<bool>();
 };
 
 }  // namespace muster::member

@@ -8,9 +8,10 @@
 
 namespace muster::member {
 
-// Encodes the response to model::Queries::kSummary. Other releases read it, so only append fields.
+// Encodes a member's response to `muster status --all`. Members that run other releases decode this
+// format, so new fields may only be appended.
 std::string EncodeSummary(const model::MemberSummary& summary);
-// Returns nullopt if `data` is not a valid summary.
+// Decodes the result of EncodeSummary(). Returns nullopt if `data` is malformed.
 std::optional<model::MemberSummary> DecodeSummary(std::string_view data);
 
 // Truncates `text` to at most kQueryLabelBytesMax bytes, without splitting a UTF-8 character.

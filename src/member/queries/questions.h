@@ -24,7 +24,8 @@ namespace muster::member {
 // the event loop's thread, pass the node's reports to OnReport(), and call Close() at shutdown.
 class Questions {
  public:
-  // Runs a function that may use the core::asking::Port; see runtime::Driver::Command.
+  // Runs `command` through runtime::Driver::Command(), the only context in which requests and
+  // responses may be sent.
   using Run = std::function<absl::Status(const std::function<void()>& command)>;
   // Sends the request to the desired members through `port`, and returns the request's number.
   using Send = std::function<absl::StatusOr<uint64_t>(core::asking::Port& port)>;
@@ -50,7 +51,8 @@ class Questions {
   void OnReport(const core::AskReport& report);
   void SendAnswer(uint64_t question, const std::string& text);
 
-  // Defers `call` to the next loop iteration, because report handlers must not call the driver.
+  // Defers `call` to the next loop iteration. Use it to send from inside a callback of
+  // runtime::Driver, because the driver is not reentrant.
   void Post(std::function<void()> call) { posts_.Post(std::move(call)); }
   // Discards the pending callbacks.
   void Close() { posts_.Close(); }
@@ -63,7 +65,8 @@ class Questions {
 
   core::asking::Port* const port_;
   const Run run_;
-  // Declared before `rounds_`, whose callbacks can post while they are destroyed.
+  // This queue must be declared before `rounds_` so that it is destroyed later, because destroying
+  // a callback in `rounds_` can call Post().
   runtime::PostQueue posts_;
   LookupMap<uint64_t, Round> rounds_;  // the requests in progress, by request number
 };

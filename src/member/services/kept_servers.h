@@ -23,9 +23,9 @@
 
 namespace muster::member {
 
-// Fallback instances: service instances whose members are unreachable. If the fault may affect only
-// Muster's own traffic, this class probes the instances directly and keeps listing those that
-// accept a connection, so that load balancers do not lose working backends (see DOUBT.md). Use it
+// Maintains the fallback list: service instances that stay available to load balancers although
+// their members are unreachable. A fault may block only Muster's own traffic, so this class probes
+// the instances directly, and keeps listing those that accept a connection (see DOUBT.md). Use it
 // only on the event loop's thread, and call Close() before destroying it.
 class KeptServers {
  public:
@@ -38,15 +38,18 @@ class KeptServers {
   static constexpr Duration kSyncPoll = Duration::Millis(100);
 
   struct Hooks {
-    // Returns true while the member and service lists do not show what happened to the instance.
+    // Whether the instance's real status is still unknown: its member has failed, has not
+    // reconnected since this agent started, or has just returned and not yet sent its services.
     std::function<bool(const model::ServiceInstance&)> is_missing;
     // How many instances of this service are up.
     std::function<size_t(const std::string& name)> up;
-    // Whether an instance of the same service, with the same tags and zone, has taken over.
+    // Whether the given unreachable instance has a replacement: an instance that is up and has the
+    // same service name, tags and zone, as after a failover.
     std::function<bool(const model::KeptServer&)> has_substitute;
     // Whether the agent has fetched the services of its peers since it started.
     std::function<bool()> is_synced;
-    // Whether a membership change is still being applied, so that more instances may be lost soon.
+    // Whether a batch of membership changes is still being applied, so that more calls of Lose()
+    // may follow immediately.
     std::function<bool()> is_changing;
     // Called after a pass over the tracked instances has changed the fallback list, kept().
     std::function<void()> changed;
@@ -55,8 +58,8 @@ class KeptServers {
   };
   KeptServers(uv_loop_t* loop, Hooks hooks);
 
-  // Starts tracking an instance that was up until its member failed. If `is_former` is true, the
-  // instance was instead saved before this agent restarted; see SavedOf().
+  // Starts tracking an instance as a possible fallback, because it was up until its member failed.
+  // `is_former` means that the instance was instead restored from disk at startup; see SavedOf().
   void Lose(const model::KeptServer& server, bool is_former);
   // Stops tracking an instance, because its member reports its status again.
   void Forget(const model::ServiceInstance& server);
@@ -78,10 +81,12 @@ class KeptServers {
 
  private:
   using Key = std::pair<HostId, model::ServiceKey>;
+  // A tracked service instance whose member is unreachable.
   struct Lost {
     model::KeptServer server;
-    // When the instance was last listed as a fallback, or last had a substitute. An unlisted
-    // instance expires ServiceTable::kDownFor after this time.
+    // When the instance was last in the fallback list, or was last left out because another
+    // instance had replaced it. An unlisted instance is forgotten ServiceTable::kDownFor after this
+    // time.
     TimePoint listed_at;
     TimePoint ask_at;
     bool is_former = false;
@@ -94,13 +99,18 @@ class KeptServers {
   // Adds the instance to the fallback list or removes it, and returns whether it was listed before.
   bool SetListed(Lost* lost, bool is_listed);
   void ReviewIn(Duration delay);
+  // Decides which tracked instances belong in the fallback list, and starts the probes that are
+  // due. A long pass is spread over several loop iterations.
   void Review();
-  // Whether the service has lost at least as many instances as are still up.
+  // Whether the service has at least as many instances on unreachable members as instances that are
+  // up. So large a loss may be a fault of Muster's own traffic, so the instances are probed.
   bool IsDoubtful(const std::string& name) const;
-  // Whether `lost` is the only missing instance of its service, and another one has taken over.
+  // Whether `lost` is the only unreachable instance of its service, and another instance has
+  // replaced it. That indicates a failover, so `lost` must not be used as a fallback.
   bool IsSuperseded(TimePoint now, const Lost& lost);
   void BeginReview(TimePoint now);
   void Judge(TimePoint now, const Key& key);
+  // Moves an instance from `resting_` back to `lost_`, so that Review() considers it again.
   void Wake(const Key& key);
   // Stops tracking the instance, and returns whether it was in the fallback list.
   bool Erase(const Key& key);
@@ -123,7 +133,8 @@ class KeptServers {
   // The key in `lost_` at which an unfinished Review() resumes in a later loop iteration.
   std::optional<Key> reviewed_until_;
   TimePoint next_review_;
-  // The current round of probes. Its results are applied together, so that clients see one change.
+  // The TCP probes that are testing instances of unreachable members. Their results are applied
+  // together when all have finished, so that clients see a single change of the fallback list.
   std::vector<std::unique_ptr<runtime::PortProbe>> probes_;
   size_t asking_ = 0;
   std::map<Key, Address> unasked_;

@@ -19,9 +19,9 @@ class Maintenance {
   using Request = model::ServiceDirectory::MaintenanceOrder;
   struct State {
     std::map<model::ServiceKey, Request> services;
-    std::optional<std::string> of_all;  // the reason, while all services are drained
+    std::optional<std::string> of_all;  // the reason for host-wide maintenance, if it is active
   };
-  static constexpr size_t kReasonMax = 80;  // bytes
+  static constexpr size_t kReasonMax = 80;  // the maximum length of a maintenance reason, in bytes
   static constexpr size_t kServicesMax = 2 * model::ServiceDirectory::kPerHostMax;
 
   explicit Maintenance(State state = {}) : state_(std::move(state)) {}
@@ -29,8 +29,9 @@ class Maintenance {
 
   absl::Status Begin(const model::ServiceKey& key, Request request);
   void End(const model::ServiceKey& key) { state_.services.erase(key); }
-  // Call this when the config file takes over a service. It ends the maintenance unless an operator
-  // began it, and returns true if it did so.
+  // Ends the maintenance of a service, unless an operator requested it. Returns true if it was
+  // ended. Call this when a definition in the config file replaces the service's earlier
+  // registration.
   bool EndUnlessByOperator(const model::ServiceKey& key);
   // Drains all local services, or ends the host-wide maintenance if `reason` is unset. Services
   // that were drained individually are not affected.
@@ -40,8 +41,9 @@ class Maintenance {
   bool Covers(const model::ServiceKey& key) const {
     return state_.of_all || state_.services.contains(key);
   }
-  // Marks `service` as draining if it is in maintenance. A service that is down stays down, because
-  // some clients fall back on draining instances.
+  // Changes the status of `service` to draining if it is in maintenance. A service that is down
+  // stays down, because some clients use draining instances as a last resort, and would connect to
+  // it.
   void Show(model::ServiceInstance* service) const;
   // Returns an informational row for `muster doctor`, or nullopt if nothing is in maintenance.
   std::optional<model::Finding> Row() const;

@@ -13,7 +13,7 @@ namespace muster::member {
 // A local service that is down, as `muster doctor` reports it.
 struct DownService {
   std::string name;    // the service's name and port
-  std::string reason;  // the reason that other members see; can be empty
+  std::string reason;  // why the service is down, as other members see it; can be empty
   Error cause;         // details that are not published to other members; can be empty
 };
 
@@ -24,8 +24,8 @@ inline constexpr size_t kDownServicesNamed = 5;
 // and `named` describes the first few of those.
 model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total);
 
-// Returns a warning that services with their own address are not visible to all members, because
-// `member` supports only the protocol level `level`.
+// Returns a `muster doctor` warning that not all members can see the local services whose IP
+// differs from this host's, because `member` supports only the older protocol version `level`.
 model::Finding UnseenAddressesRow(const std::string& member, wire::Level level);
 
 // Returns a `muster doctor` note that this host publishes no load balancing weights, because

@@ -19,14 +19,16 @@ bool IsKeyMismatch(const Error& error);
 class JoinFailures {
  public:
   void OnEvent(const core::Event& event, const HostId& self);
-  // Sets `key_refusal`, `command_refusal` and the failure counts of `rows` in `facts`, whose other
-  // fields must already be set. `is_seed` returns whether the `join` setting lists an address.
+  // Copies the recorded join failures into `key_refusal`, `command_refusal`, `rows.refusing` and
+  // `rows.failing` of `facts`, whose other fields must already be set. `is_seed` returns whether
+  // the `join` setting lists an address.
   void AddTo(Facts* facts, const core::Node& node,
              const std::function<bool(const Address&)>& is_seed) const;
 
  private:
   std::map<Address, Error> failures_;  // the errors of automatic join attempts
-  // The rejection of the last join command. A successful join or a change of a peer clears it.
+  // Why a peer rejected the last join that a user requested. It is cleared by a successful join,
+  // and by a membership event about any other member.
   Error of_command_;
 };
 

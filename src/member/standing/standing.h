@@ -11,7 +11,8 @@
 
 namespace muster::standing {
 
-// The names of the self-checks ("claims") that must pass for the status "ok". Users see them.
+// The names of the self-checks that must pass for the status "ok". The API reports these names in
+// the field `claim`, so they must not change.
 inline constexpr std::string_view kJoinedClaim = "joined";
 inline constexpr std::string_view kReachableClaim = "reachable";
 inline constexpr std::string_view kMembersClaim = "members";
@@ -20,7 +21,8 @@ inline constexpr std::string_view kEventsClaim = "events";
 inline constexpr std::array kClaims = {kJoinedClaim, kReachableClaim, kMembersClaim, kServicesClaim,
                                        kEventsClaim};
 
-// The order of problems in a diagnosis: a cause comes before the problems that it can bring about.
+// The categories of a member's problems, in the order in which they are reported. A category comes
+// before those that it can cause: for example, a wrong encryption key prevents joining.
 enum class Rank : uint8_t {
   kOwnAddress = 1,
   kKey,
@@ -33,26 +35,29 @@ enum class Rank : uint8_t {
   kStoredData,
 };
 
-// Whether a problem of this rank prevents a member from knowing the state of other members.
+// Whether a problem of this category cuts the member off from its cluster, so that it cannot know
+// the state of other members.
 constexpr bool Separates(Rank rank) { return rank <= Rank::kPartitioned; }
 
-// Returns for each problem whether it is a symptom of another one. Of two problems with the same
-// rank, only the first can be the cause.
+// Returns, for each entry of `problems`, whether another entry explains it, so that it is a symptom
+// and not a root cause. Of two equal entries, only the earlier one can explain the other.
 std::vector<bool> FindSymptoms(const std::vector<Rank>& problems);
 
 // A self-check that has failed, or that no peer has confirmed recently.
 struct Finding {
   Rank rank = Rank::kLists;
   std::string_view claim;
-  std::string label;  // a few words that never change, such as "isolated"
+  std::string label;  // a short, fixed name for the problem, such as "isolated"
   std::string text;
   std::string remedy;
-  // If false, the finding is not listed as a fault, because the API reports it in a separate field.
-  // Examples are probation (flap damping), partial reachability and a peer whose member list
-  // differs.
+  // Whether the API may show this finding in its `fault` field. It is false for conditions that are
+  // reported in other ways, such as probation (flap damping), partial reachability or a peer whose
+  // member list differs.
   bool is_fault = true;
-  bool is_symptom = false;     // this problem is caused by an earlier finding in the list
-  bool concerns_lists = true;  // if false, the fault does not affect PeerAgreement
+  bool is_symptom = false;  // this problem is caused by an earlier finding in the list
+  // Whether this fault makes the member list unreliable, so that Standing::ConsensusWith() must not
+  // report agreement with the peers.
+  bool concerns_lists = true;
 };
 
 // Whether the peers have the same member list as this member.
@@ -65,10 +70,11 @@ enum class PeerAgreement : uint8_t {
 // The readiness of a member and its failed self-checks, as Judge() computes them.
 struct Standing {
   State state = State::kAlone;
-  // The reasons why load balancers must not use this host. A failed self-check alone is not one,
-  // because the last surviving host of a cluster would then receive no traffic.
+  // The reasons why load balancers must not use this host; empty if it is ready. A failed
+  // self-check alone does not make a host unready. Otherwise the last survivor of a cluster, whose
+  // self-checks fail for lack of peers, would receive no traffic.
   std::vector<std::string> not_ready;
-  std::vector<Finding> findings;  // sorted by rank
+  std::vector<Finding> findings;  // the failed self-checks, with the likely root cause first
   // An optional note that explains why the member is alone, or reports that most members have
   // failed.
   std::string remark;
@@ -78,6 +84,7 @@ struct Standing {
   PeerAgreement ConsensusWith(const core::Agreement& peers) const;
 };
 
+// Computes a member's readiness and failed self-checks from a snapshot of its state.
 Standing Judge(const Facts& facts, const Details& details);
 
 }  // namespace muster::standing
