@@ -37,12 +37,14 @@ constexpr std::optional<ServiceStatus> ParseServiceStatus(std::string_view name)
   return std::nullopt;
 }
 
-// kUnknown maps to "service.down", because applications must stop using such a service too.
+// Returns the type of the event for a service that changes to `status`. kUnknown maps to
+// "service.down", so that applications stop using an instance whose status cannot be interpreted.
 constexpr const char* EventTypeOf(ServiceStatus status) {
   if (status == ServiceStatus::kUp) return "service.up";
   return status == ServiceStatus::kDraining ? "service.draining" : "service.down";
 }
 
+// The name of an event type, and whether the embedded library and the agent emit it.
 struct EventType {
   const char* name;
   bool in_library = true;

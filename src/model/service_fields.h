@@ -30,12 +30,13 @@ struct ServiceAttributes {
   std::string check = {};
   CheckOptions check_options = {};
   Duration every = Duration::Seconds(2);
-  uint16_t failures = 0;  // consecutive failed checks that mark the service down; 0: the default
-  uint16_t weight = 0;    // the load balancing weight; 0 if none was given
+  // How many consecutive health checks must fail before the service is down. 0 selects the default.
+  uint16_t failures = 0;
+  uint16_t weight = 0;  // the load balancing weight; 0 if none was given
 };
 
-// Spells a config key as `source` does: "check-host", "--check-host" or "check_host". The saved
-// files use the spelling of the API.
+// Converts a config file key such as "check-host" to its spelling in `source`: "--check-host" on
+// the command line, or "check_host" in the API. Files in the data directory use the API's spelling.
 std::string SpellKey(std::string_view key, CheckSource source);
 
 // Describes one service attribute, so that the config file, the command line and the API share a
@@ -53,7 +54,7 @@ struct ServiceField {
   Subject subject;
   Setters setters;
   const char* since;  // the release that added the attribute; null for 0.9.0 or earlier
-  const char* value;  // the value's name in the help text; empty for a switch
+  const char* value;  // the argument's name in --help, such as "FILE"; empty for a boolean flag
   const char* help;
   // For a numeric attribute: its upper limit, the suggested fix for a bad value, and how many bytes
   // of that value the error quotes.

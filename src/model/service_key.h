@@ -17,7 +17,7 @@ struct ServiceKey {
   uint16_t port = 0;
   Address ip = {};  // the service's own IP, with port 0; unset if it uses its member's address
 
-  // Returns a text such as "web:80" or "web:80 at 10.1.0.2".
+  // Formats the key for messages, as in "web:80" or "web:80 at 10.1.0.2".
   std::string ToString() const;
   // Returns command-line arguments, such as "web:80" or "web:80 --address 10.1.0.2".
   std::string ToArguments() const;
@@ -36,7 +36,8 @@ absl::Status CheckServiceIp(const Address& ip, const Address& host);
 // Parses a number from 1 to `max`, such as a port. Returns 0 for any other text.
 uint16_t ParseCount(const std::string& text, uint16_t max = UINT16_MAX);
 
-// Reads "web:8080" without validating the name. If there is no valid port, the port is 0.
+// Splits NAME:PORT, such as "web:8080", without validating the name. If the port is missing or
+// invalid, the result has port 0.
 ServiceKey SplitServiceKey(const std::string& text);
 
 }  // namespace muster::model
