@@ -6,9 +6,9 @@ namespace muster {
 
 // Code and messages that are shared by the TLS clients for health checks and for Redis.
 
-// Disables the key usage check, which GnuTLS performs even if verification is off. Only the
-// compatibility mode skips it. That mode would also weaken the ClientHello, so a hook enables it
-// only when the server's certificate arrives.
+// Makes GnuTLS ignore the keyUsage extension of the server's certificate, which it checks even if
+// verification is off. Only GnuTLS's compatibility mode skips that check. The mode would also
+// weaken the ClientHello, so a hook enables it only when the server's certificate arrives.
 inline void IgnoreKeyUsage(gnutls_session_t client) {
   const auto begin = [](gnutls_session_t session, unsigned, unsigned, unsigned,
                         const gnutls_datum_t*) {
