@@ -15,7 +15,7 @@ namespace muster::store {
 Error ConnectError(int number, std::string_view ip, std::string_view listen_setting);
 
 // Recovers the `errno` from an error message, because hiredis and libpq report only text. Returns 0
-// if `text` contains none that ConnectError() knows.
+// if `text` does not contain the strerror() text of a known connection error.
 int ConnectErrnoIn(std::string_view text);
 
 // Returns the error for a connection that the server has closed or reset.
@@ -28,14 +28,15 @@ Error WrongServerError(std::string fact);
 // `package` is the Debian package that provides it.
 Error LibraryMissingError(std::string_view library, std::string_view package);
 
-// Collects the errors of all hosts that one connection attempt has tried, to report them as one.
+// Collects the error of each host or address that a datastore client tries, so that a failed
+// connection attempt can be reported as a single error.
 class HostFailures {
  public:
   void Add(std::string host, const Error& error);
   bool empty() const { return failures_.empty(); }
-  // Returns one error that lists the failures, and requires that there is at least one. The code
-  // and the fix come from the most informative failure: a server's rejection, then a network error,
-  // then a read-only standby. The kind is that of the last failure.
+  // Returns one error that lists the failures. Add() must have been called at least once. The error
+  // code and the suggested fix come from the most informative failure: a server's rejection, or
+  // else a network error, or else a read-only standby. Error::kind comes from the last failure.
   Error Sum() const;
 
  private:

@@ -14,11 +14,12 @@ namespace muster::store {
 // of an EVALSHA.
 Error RedisError(std::string_view reply, std::string_view secret, std::string_view user = "");
 
-// Converts an error reply to AUTH into an Error. The message quotes only words that Redis uses in
-// errors, because a server may repeat the password in its reply.
+// Converts an error reply to AUTH into an Error. The message never quotes the reply, apart from
+// known phrases such as "LOADING", because a server may repeat the password in its reply.
 Error RedisAuthError(std::string_view reply);
 
-// Whether an error reply says that the keys of a command are in a slot that is migrating.
+// Whether an error reply means that Redis Cluster is moving the hash slot of the command's keys to
+// another node.
 bool IsRedisMigrationError(std::string_view reply);
 
 // Adapts the suggested fix in a RedisError() or RedisAuthError() to a Redis Sentinel.

@@ -24,10 +24,11 @@ struct RedisHost {
 };
 
 struct RedisLogin {
-  std::string user;      // empty if not given
-  std::string password;  // empty if not given
-  // True for "redis://WORD@host". redis-cli treats WORD as the password, but other clients treat it
-  // as the user. It is stored in `password`, and both interpretations are tried.
+  std::string user;      // empty if the URL has no user name
+  std::string password;  // empty if the URL has no password
+  // True if the URL has the ambiguous form "redis://WORD@host". redis-cli treats WORD as the
+  // password, but other clients treat it as the user name. WORD is stored in `password`, and the
+  // login tries it in both roles.
   bool may_be_user = false;
 
   friend bool operator==(const RedisLogin&, const RedisLogin&) = default;

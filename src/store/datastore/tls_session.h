@@ -11,13 +11,14 @@
 
 namespace muster::store {
 
-// The TLS parameters of a URL. They have the names and the meaning that libpq gives them.
+// The TLS parameters of a Redis URL. The URL uses the parameter names of PostgreSQL's libpq, such
+// as `sslmode`, with the meanings that they have there.
 struct TlsSettings {
   std::string mode;          // sslmode: "verify-full" (also if empty), "verify-ca" or "require"
-  std::string authorities;   // sslrootcert; empty or "system" selects the system's CAs
-  std::string certificate;   // sslcert; empty without a client certificate
-  std::string key;           // sslkey; if empty, the private key is in the certificate file
-  std::string key_password;  // sslpassword
+  std::string authorities;   // sslrootcert: the CA file; empty or "system" for the system's CAs
+  std::string certificate;   // sslcert: the client certificate file, or empty
+  std::string key;           // sslkey: the private key file; if empty, `certificate` has the key
+  std::string key_password;  // sslpassword: the passphrase of an encrypted private key
 
   bool checks_name() const { return mode.empty() || mode == "verify-full"; }
   bool has_own_authorities() const { return !authorities.empty() && authorities != "system"; }
@@ -25,8 +26,9 @@ struct TlsSettings {
   friend bool operator==(const TlsSettings&, const TlsSettings&) = default;
 };
 
-// The client's side of TLS 1.2 or 1.3 on a connected, non-blocking socket. Calls wait only in
-// StoreThread::Await, and return its errors. After any error, destroy the session.
+// A TLS 1.2 or 1.3 client on a connected, non-blocking socket, for connections to Redis. Its
+// methods wait for the socket through StoreThread::Await(), and pass on that function's errors,
+// such as a timeout. After any error, the caller must destroy the session.
 class TlsSession {
  public:
   // Loads GnuTLS, reads the files of `settings`, and does the handshake with `host`. Returns

@@ -8,9 +8,10 @@
 
 namespace muster::store {
 
-// The journal archive. When a host moves to another cluster, its events.db is renamed to
-// events-of-CLUSTER.db, so that the data are neither shared nor deleted. The caller must close the
-// Journal before its file is moved. All methods except PathOf() block on disk I/O.
+// Archives and restores the journal, events.db, which stores user events. When a host moves to
+// another cluster, the file is renamed to events-of-CLUSTER.db, so that the old events are neither
+// deleted nor sent to the new cluster. The caller must close the Journal before its file is moved.
+// All methods except PathOf() block on disk I/O.
 class JournalShelf {
  public:
   explicit JournalShelf(std::string folder) : folder_(std::move(folder)) {}
@@ -21,10 +22,11 @@ class JournalShelf {
   absl::Status SetAside(const std::string& cluster) const {
     return ArchiveCurrent(cluster).status();
   }
-  // Archives events.db like SetAside(), and then restores the archive of `wanted`, which must
-  // exist.
+  // Archives events.db as the journal of `cluster`, and then moves the archived journal of the
+  // cluster `wanted` back to events.db. That archive must exist.
   absl::Status Exchange(const std::string& cluster, const std::string& wanted) const;
-  // Adds a numeric suffix to the existing archive of `cluster`, if any, and returns its new path.
+  // Frees the path PathOf(cluster) by adding a numeric suffix to the archive that is stored there.
+  // Returns that archive's new path, or PathOf(cluster) if there was no archive.
   absl::StatusOr<std::string> MakeRoom(const std::string& cluster) const;
 
  private:
