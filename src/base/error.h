@@ -19,7 +19,7 @@ struct ErrorCode {
 // known; its fields survive conversion to absl::Status and back. Callers must branch on `code`,
 // never on the text.
 struct Error {
-  Error() = default;  // no error
+  Error() = default;  // creates a value that means success: ok() is true
   Error(const ErrorCode& cause, std::string fact_text, std::string remedy_text = "");
   Error(const ErrorCode& cause, std::string what_text, std::string fact_text,
         std::string remedy_text);
@@ -27,15 +27,16 @@ struct Error {
   // Converts a status to an Error. If the status was not made from an Error, the result has the
   // generic code for its absl::StatusCode, and no suggested fix.
   static Error Of(const absl::Status& status);
-  // The message of the resulting status is Line().
+  // Converts this error to a status whose message is Line(). Error::Of() restores all fields.
   operator absl::Status() const;  // NOLINT: implicit, so that functions can return an Error
 
   bool ok() const { return code.empty(); }
   bool Is(const ErrorCode& cause) const { return code == cause.name; }
 
-  // The following methods return a modified copy.
+  // During(), At(), OrTry() and the With...() methods return a modified copy of this error.
   //
-  // Sets `what`. Its previous value is prepended to `fact`.
+  // During() names the operation that failed, by setting `what`. The previous value of `what`
+  // becomes a prefix of `fact`.
   Error During(std::string what_failed) const;
   // Prefixes the message with "PLACE: ", for example a host or field name.
   Error At(std::string_view place) const;
@@ -45,17 +46,17 @@ struct Error {
   Error WithKind(absl::StatusCode instead) const;
   Error WithSetting(std::string name) const;
 
-  std::string Summary() const;  // "WHAT; FACT"
-  std::string Line() const;     // "WHAT; FACT; REMEDY"
+  std::string Summary() const;  // joins `what` and `fact` with "; ", and redacts secrets
+  std::string Line() const;     // like Summary(), followed by the suggested fix (`remedy`)
 
   bool operator==(const Error&) const = default;
 
   std::string code;  // an ErrorCode::name, possibly one that only a newer agent defines
   absl::StatusCode kind = absl::StatusCode::kOk;
-  std::string what;     // the operation that failed; empty if `fact` names it
+  std::string what;     // the operation that failed; empty if `fact` already names the operation
   std::string fact;     // why the operation failed
-  std::string remedy;   // what to try; empty if none is known
-  std::string setting;  // the flag or table of the config file that is at fault, if any
+  std::string remedy;   // the fix to suggest to the user; empty if none is known
+  std::string setting;  // the command-line flag or config file section at fault, if any
 };
 
 inline bool HasCause(const absl::Status& status, const ErrorCode& cause) {

@@ -21,8 +21,9 @@ inline std::string ManualLink(std::string_view page) {
   return std::string(kManualLabel) + kManualFolder + std::string(page);
 }
 
-// The last line of a printed error: a link to the section of errors.md for its code. It is empty
-// for usage mistakes and general codes, whose sections add nothing to the message.
+// Returns the last line of a printed error, which links to the section of errors.md for the error's
+// code. Returns an empty string for usage mistakes and generic codes, whose sections add nothing to
+// the message.
 inline std::string ErrorLinkLine(const Error& error) {
   constexpr std::string_view kWithoutLink[] = {
       "",          "bad_parameter", "bad_setting", "bad_usage", "bad_value",   "busy",

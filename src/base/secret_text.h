@@ -14,12 +14,13 @@ std::string WithoutSecrets(std::string_view text);
 // hint and log line must pass through this function before it leaves the process.
 std::string HideSecrets(std::string_view text);
 
-// Returns whether user input could contain a token. Any long word qualifies, except for paths,
-// addresses and DNS names, so this matches far more than HideSecrets() does.
+// Returns whether user input could contain a secret, such as an API token. Nearly any word of 16 or
+// more characters qualifies, except for paths, addresses and DNS names, so this matches far more
+// than HideSecrets() does.
 bool MayBeToken(std::string_view value);
 
-// Redacts `text`, a message about the rejected `value`, by hiding each word of `value` that could
-// be a token.
+// Redacts `text`, an error message that may quote the rejected user input `value`. Each word of
+// `value` that could be a secret (see MayBeToken()) is replaced with "<hidden>".
 std::string HideValue(std::string_view text, std::string_view value);
 
 }  // namespace muster

@@ -10,8 +10,8 @@ namespace muster {
 // file descriptors or memory, because other fixes depend on the call.
 Error SystemError(int number);
 
-// Converts the `errno` of an operation on `path`. The caller should name the path in its message,
-// because Error::fact does not.
+// Converts the `errno` of a file operation on `path` to an Error, with a suggested fix if one is
+// known. The description in Error::fact omits the path, so the caller should add it.
 Error FileError(int number, const std::string& path);
 
 }  // namespace muster

@@ -5,13 +5,14 @@
 
 #include "absl/status/statusor.h"
 
-// Parsers for text files that users edit. Results point into the input, so that no secret is
-// copied; the input must outlive them.
+// Parsers for text files that users edit. They return views into the input, so that secrets in a
+// file are not copied. The input must therefore outlive the results.
 
 namespace muster {
 
-// Returns the text without its byte order mark. For UTF-16 or UTF-32, it fails with
-// kInvalidArgument and a message that begins with "it is", so the caller must name the file.
+// Returns the contents of a file without a leading UTF-8 byte order mark. Fails with
+// kInvalidArgument if the file is in UTF-16 or UTF-32. The error message ("it is saved as ...")
+// does not name the file, so the caller must add the name.
 absl::StatusOr<std::string_view> UserText(std::string_view bytes);
 
 struct UserLine {
