@@ -14,24 +14,25 @@
 namespace muster::sim {
 
 struct BurstCounts {
-  uint64_t taken = 0;     // accepted events
+  uint64_t taken = 0;     // the number of events that the agents accepted for sending
   uint64_t refusals = 0;  // batches that flow control rejected fully or in part
 };
 
-// Simulates clients that send many events in order, batch by batch, as fast as their agents accept
-// them. Events that flow control rejects are retried, as in a real agent. The simulator must pass
-// each kOffer event to HandleOffer().
+// Simulates clients that publish many user events in order, batch by batch, as fast as their agents
+// accept the events. This exercises flow control: rejected events are retried, as in a real agent.
+// The simulator must pass each SimEvent of kind kOffer to HandleOffer().
 class Bursts {
  public:
   static constexpr size_t kBatchMax = 1'000;  // the most events per batch, as in the HTTP API
   static constexpr Duration kRetryEvery = Duration::Millis(2);
 
-  // `disk_time` is how long a client waits for the response to a batch.
+  // `disk_time` is the simulated time to write a batch of events to disk. A client waits that long
+  // before it submits the next batch.
   Bursts(World* world, UserEvents* events, Duration disk_time)
       : world_(*world), events_(*events), disk_time_(disk_time) {}
 
-  // Starts a burst on a host, which must have no unsent events. The burst ends early if the process
-  // stops, or rejects an event for a reason other than flow control.
+  // Starts to publish `drafts` on `host`. Any previous burst of that host must have ended. The
+  // burst ends early if the agent stops, or rejects an event for a reason other than flow control.
   void Send(int host, std::vector<core::events::Draft> drafts);
   // Returns the number of events left in the host's burst, or 0 if it has ended.
   size_t unsent(int host) const;
@@ -50,7 +51,7 @@ class Bursts {
   World& world_;
   UserEvents& events_;
   const Duration disk_time_;
-  std::map<int, Burst> bursts_;  // by host
+  std::map<int, Burst> bursts_;  // the current burst of each host, by host index
   BurstCounts counts_;
 };
 

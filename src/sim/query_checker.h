@@ -19,7 +19,7 @@ namespace muster::sim {
 
 using QueryStatus = core::QueryResult::Status;
 
-// The number of results with each status.
+// Counts the per-member results of queries, by status.
 struct QueryCounts {
   std::array<uint32_t, static_cast<size_t>(QueryStatus::kInTransit) + 1> by_status = {};
 
@@ -34,8 +34,8 @@ struct QueryCounts {
 // Answer(), so that it can be verified byte for byte without being stored.
 class QueryChecker {
  public:
-  // The state of a queried member when its result is reported. The first three fields come from the
-  // querying member's table.
+  // The state of a queried member at the time when its result is reported. `is_up`, `level`
+  // (protocol version) and `boot` (start time) are as the querying member sees them.
   struct Standing {
     bool is_up = true;
     wire::Level level = wire::kOwnLevel;
@@ -56,7 +56,7 @@ class QueryChecker {
     size_t payload_bytes = 0;
     std::map<HostId, Member> members = {};
     size_t results = 0;
-    size_t long_bytes = 0;  // total size of the fragmented responses that were sent
+    size_t long_bytes = 0;  // total size of the sent responses that needed more than one datagram
     bool is_over = false;
   };
 
@@ -77,8 +77,8 @@ class QueryChecker {
   void ObserveResult(TimePoint at, TimePoint local, int number, const core::QueryReport& report,
                      const Standing& standing);
   void ObserveEnd(TimePoint at, int number);
-  // Checks that the node's next timer fires by the end of the query. Call it after every call into
-  // the node while the query is open.
+  // Checks that `next`, the time of the querying node's next timer, is early enough to end the
+  // query on time. While the query is open, call this after every call into that node.
   void ObserveDeadline(TimePoint at, TimePoint local, int number, TimePoint next);
 
   // ---- Observations on a queried host ----

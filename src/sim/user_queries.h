@@ -19,23 +19,26 @@ namespace muster::sim {
 
 // Describes how a simulated host responds to a query.
 struct ResponderBehavior {
-  QueryStatus status = QueryStatus::kAnswered;  // or kFailed, or kNoHandler
-  size_t bytes = 0;                             // the size of the response
+  // The status of the response: kAnswered, kFailed or kNoHandler.
+  QueryStatus status = QueryStatus::kAnswered;
+  size_t bytes = 0;  // the size of the response
   Duration delay = {};
   bool is_mute = false;  // if true, the host never responds
 };
 
 struct QuerySpec {
-  std::vector<int> hosts = {};  // the targets; empty means all live members, including the sender
+  // The indexes of the hosts to query. If empty, all live members are queried, including the
+  // sender.
+  std::vector<int> hosts = {};
   size_t payload_bytes = 0;
   Duration timeout = Duration::Seconds(5);
   std::function<ResponderBehavior(int host)> conduct = [](int) { return ResponderBehavior(); };
 };
 
-// Simulates the applications that send and respond to queries, and passes all reports to
-// QueryChecker, whose numbers identify the queries. After the first Ask(), hosts also respond to
-// internal requests (core::AskReport). The simulator must pass each kAnswer event to
-// HandleAnswer().
+// Simulates the applications that send and respond to queries, and passes what happens to
+// QueryChecker for verification. Queries are identified by numbers that count from 0 across all
+// hosts. After the first Ask(), hosts also respond to the agents' built-in requests
+// (core::AskReport). The simulator must pass each SimEvent of kind kAnswer to HandleAnswer().
 class UserQueries {
  public:
   UserQueries(World* world, Processes* processes, Checkers* checkers)
@@ -59,7 +62,7 @@ class UserQueries {
   void HandleAnswer(const SimEvent& event);
 
  private:
-  // A paused host responds at most this long after it resumes.
+  // If a response is due while its host is paused, the simulator retries at this interval.
   static constexpr Duration kRetryEvery = Duration::Millis(10);
   static constexpr int kQuestion = -1;
 
@@ -71,7 +74,7 @@ class UserQueries {
     QueryCounts counts = {};
   };
   struct Taken {
-    int query = 0;    // the query number, or kQuestion for an internal request
+    int query = 0;    // the query number, or kQuestion for a built-in request (core::AskReport)
     uint64_t id = 0;  // the id of the query or request on the responding node
     ResponderBehavior conduct = {};
   };
@@ -79,8 +82,11 @@ class UserQueries {
   void Read(int host, const core::Effects& effects);
   void OnQuery(int host, const core::QueryReport& report);
   void OnResult(int host, const core::QueryReport& report);
-  int FindOpen(int host, uint64_t id);  // returns the query number, or -1
-  uint32_t Keep(const Taken& taken);    // returns the new index in `taken_`
+  // Returns the simulation-wide number of the open query that has this QueryReport::id on `host`,
+  // or -1 if there is none.
+  int FindOpen(int host, uint64_t id);
+  // Appends an incoming query to `taken_`, and returns its index.
+  uint32_t Keep(const Taken& taken);
   void AnswerAfter(Duration wait, int host, uint32_t taken);
 
   World& world_;

@@ -9,15 +9,17 @@
 
 namespace muster::sim {
 
-// Tracks the injected faults of a simulation in order to recognize false positives. A failure
-// report is false if the link between the two members has been good for twice the tolerance plus 2
-// s. A link is good while neither member has a fault and no partition separates them. This is the
-// property "neighbour" of tests/referee. The caller must record all actions in time order.
+// Tracks the faults injected into a simulation, in order to recognize false positives of the
+// failure detector. The link between two members is good while neither has a fault and no partition
+// separates them. One member's report that the other has failed is false if their link has been
+// good for twice the failure detection timeout plus 2 s, or longer after repeated faults.
+// tests/referee checks this property under the name "neighbour". The caller must pass all scenario
+// actions to Note() or NoteNetwork(), in time order.
 class GoodLinks {
  public:
   GoodLinks(size_t members, const core::Options& options);
 
-  // Records an action that is applied to `member`.
+  // Records a scenario action that starts or ends a fault of `member`, such as a pause or restart.
   void Note(TimePoint now, const Action& action, int member);
   // Records the start or end of a partition, and ignores other actions.
   void NoteNetwork(TimePoint now, const Action& action);
@@ -29,13 +31,15 @@ class GoodLinks {
   struct Member {
     unsigned faults = 0;  // one bit for each active Fault
     TimePoint good_since;
-    // Counts recent fault episodes. Repeated faults let flap damping keep the member failed longer.
+    // The number of recent faults of this member. After repeated faults, flap damping may keep the
+    // member marked as failed, so failure reports are accepted as correct for longer.
     int spells = 0;
     TimePoint troubled_at;
   };
   struct Break {
     std::vector<bool> from, to;
-    // Whether the partition separates the `from` (or `to`) side from at least half of its peers.
+    // Whether the partition separates the members in `from` (or in `to`, respectively) from at
+    // least half of their peers. If so, the partition counts as a fault of those members.
     bool hits_from = false, hits_to = false;
     TimePoint healed_at = TimePoint::Never();
 
@@ -49,7 +53,8 @@ class GoodLinks {
   void Cut(TimePoint now, const std::vector<int>& from, const std::vector<int>& to);
   void HealAll(TimePoint now);
 
-  // How long after a fault has ended a failure report about it is still accepted as correct.
+  // For this long after a fault has ended, a report that the affected member has failed still
+  // counts as correct, because detection and gossip take time.
   const Duration in_flight_;
   const Duration probation_;
   std::vector<Member> members_;

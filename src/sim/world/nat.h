@@ -8,21 +8,23 @@ namespace muster::sim {
 
 // A simulated NAT between one host and all others.
 struct Nat {
-  // The translated source address of the host's datagrams, at which responses also reach it. Its
-  // TCP connections come from the same IP address.
+  // The address that peers see as the source of the host's datagrams. Responses sent to this
+  // address reach the host. The host's TCP connections also appear to come from this IP address.
   Address source;
-  // Whether inbound traffic to the host's own address still reaches it.
+  // Whether UDP and TCP traffic sent to the host's untranslated address still reaches the host.
   bool forwards_udp = true;
   bool forwards_tcp = true;
 };
 
-// The NATs of a simulated network, by host index.
+// Records which simulated hosts are behind a NAT, so that the simulated network can translate their
+// addresses. Hosts are identified by their index.
 class Nats {
  public:
   void Set(int host, const Nat& nat) { all_[host] = nat; }
   void Remove(int host) { all_.erase(host); }
 
-  // Returns the host's NAT. If it has none, the result has no source and forwards everything.
+  // Returns the host's NAT. For a host without one, returns a default Nat, whose `source` is unset
+  // and which lets all inbound traffic through.
   Nat Of(int host) const {
     const auto found = all_.find(host);
     return found == all_.end() ? Nat() : found->second;

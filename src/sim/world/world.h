@@ -17,10 +17,10 @@ namespace muster::sim {
 // Counts the effects of injected host faults. NetworkCounts does the same for network faults.
 struct HostFaultCounts {
   uint64_t held_inputs = 0;        // inputs queued because the process was not reading
-  uint64_t dropped_full = 0;       // datagrams lost because the buffer was full
+  uint64_t dropped_full = 0;       // datagrams lost because the receive buffer was full
   uint64_t blocked_sends = 0;      // sends held back by HostFaults::Block
-  uint64_t blocked_deadlines = 0;  // timers that fired in a blocked process
-  uint64_t late_deadlines = 0;     // timers delayed by SetLateness or by lack of CPU
+  uint64_t blocked_deadlines = 0;  // timers that fired during a HostFaults::Block
+  uint64_t late_deadlines = 0;     // timers that fired late, by injected delay or lack of CPU
   uint64_t cpu_slices = 0;         // time slices given to hosts that share their CPU
   uint64_t clock_changes = 0;      // injected clock skews, jumps and steps
 };
