@@ -20,7 +20,8 @@ class FragmentedPayload {
   static constexpr size_t kPieceBytes = kShortAnswerBytesMax;
   static constexpr size_t kBytesMax = kQueryLabelBytesMax + kQueryBytesMax;
 
-  // The sizes and the first fragment, which are sent within a Request or Reply.
+  // The sizes of a payload's label and data, and its first fragment. A Request or Reply message
+  // embeds this, so that a short payload needs only one datagram.
   struct Head {
     size_t label_bytes = 0;
     size_t data_bytes = 0;
@@ -35,7 +36,7 @@ class FragmentedPayload {
       const size_t size = std::min(bytes(), kPieceBytes);
       f.Check(label_bytes <= kQueryLabelBytesMax && data_bytes <= kQueryBytesMax &&
               piece.size() >= size);
-      piece = piece.substr(0, size);  // fields of a later version can follow
+      piece = piece.substr(0, size);  // ignore any fields that a later version appends
     }
   };
 

@@ -18,13 +18,16 @@
 
 namespace muster::core::asking {
 
-// Tracks one outgoing query until every target member has a result. Each target has at most one
-// transmission outstanding: the request, or a batch of fragments. After a timeout, the request is
-// repeated, and the response shows where to resume. The owner must call End() at end().
+// Tracks one outgoing query, and retransmits lost datagrams until every queried member has a
+// result. Each member has at most one transmission outstanding: the request, or a batch of
+// fragments. After a timeout, the request is repeated, and the member's response shows where to
+// resume. The owner must call SendRequest() and SendBatch() to make progress, and End() at the time
+// that end() returns.
 class OpenQuery {
  public:
-  // The minimum number of attempts per member within the query's timeout, unless round trips are
-  // too long. At 30% packet loss, the probability that every attempt fails is about 10^-11.
+  // Retries are spaced so that each member gets at least this many attempts before the query times
+  // out, unless round trips take too long for that. At 30% packet loss, the probability that every
+  // attempt fails is about 10^-11.
   static constexpr int64_t kTriesMin = 40;
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
@@ -38,8 +41,8 @@ class OpenQuery {
   void On(const HostId& from, const Reply& reply);
   void On(const HostId& from, const AnswerPiece& piece);
 
-  // Sends the request to the next member that is due, and returns false if there is none.
-  // `hop_time` is the minimum retransmission timeout.
+  // Sends the query request to one member whose first attempt or retry is due. Returns false if no
+  // member is due. `hop_time` is the minimum retransmission timeout.
   bool SendRequest(Duration hop_time);
   // Sends a batch of query fragments to the next waiting member, or requests a batch of its
   // response fragments. Returns the number of fragments, or 0 if no member is waiting.
@@ -50,7 +53,8 @@ class OpenQuery {
 
   // Returns when to call End(): at the timeout, or immediately once every member has a result.
   TimePoint end() const { return open_ == 0 ? began_ : until_; }
-  // Reports the last known status of each member that has no result yet, and then kEnd.
+  // Ends the query. Emits a QueryReport with the last known status of each member that has no
+  // result yet, and then a QueryReport of kind kEnd.
   void End();
 
   size_t bytes() const;
@@ -60,30 +64,35 @@ class OpenQuery {
   using Status = QueryResult::Status;
   enum class Stage : uint8_t { kRequest, kInLine, kBatch, kDone };
   struct LongAnswer {
-    QueryResult result;  // `data` and `detail` are set after reassembly
+    QueryResult result;  // its `data` and `detail` are filled in once `parcel` is reassembled
     FragmentedPayload parcel;
   };
   struct Member {
     HostId id;
-    uint64_t boot = 0;   // identifies the queried process; 0 before the first request
+    // The start time of the queried agent process, which is used to detect a restart. It is 0 until
+    // the first request is sent.
+    uint64_t boot = 0;
     uint64_t stamp = 0;  // QueryRef::stamp of the last transmission
     Stage stage = Stage::kRequest;
-    Status so_far = Status::kSilent;        // the result if the query timed out now
-    uint8_t silences = 0;                   // the exponent of the retry back-off
-    uint8_t batch = 0;                      // fragments in flight during kBatch
+    Status so_far = Status::kSilent;  // the result if the query timed out now
+    uint8_t silences = 0;             // the exponent of the retry back-off
+    uint8_t batch = 0;                // the number of fragments in flight while `stage` is kBatch
     FragmentedPayload::Pieces wanted = {};  // query fragments that the member lacks
     std::unique_ptr<LongAnswer> answer = nullptr;
   };
 
-  // Records the round-trip time of a response. Returns its sender, or null if that member was not
-  // queried or already has a result.
+  // Records the round-trip time of a response from the member `from`. Returns that member's entry,
+  // or null if the member was not queried or already has a result.
   Member* Hear(const HostId& from, const QueryRef& ref);
-  // If the member is down or too old for queries, reports that result and returns false.
+  // Returns whether the member can still respond. If it is down, or its version does not support
+  // queries, reports that as the member's result and returns false.
   bool CanAnswer(Member* member);
   // Starts the retransmission timer, and returns the header for the message that is sent now.
   QueryRef Stamp(Member* member, Stage stage, Duration hop_time);
   void Enter(Stage stage, Member* member);
-  // Queues the member for its next batch of fragments, unless the response `ref` is outdated.
+  // Queues the member for its next batch of fragments. `ref` is the header of the member's
+  // response. Does nothing if the member is already queued, or if a batch is in flight and the
+  // response belongs to an earlier transmission.
   void QueueForBatch(Member* member, const QueryRef& ref);
   void Finish(Member* member, QueryResult result);
   uint32_t IndexOf(const Member* member) const;
@@ -97,10 +106,12 @@ class OpenQuery {
   const TimePoint until_;
   std::vector<Member> members_;  // sorted by id
   DeadlineHeap<uint32_t> due_;   // when each member's next request is due
-  std::deque<uint32_t> line_;    // members waiting for a batch (kInLine)
-  size_t open_ = 0;              // members without a result
+  std::deque<uint32_t> line_;    // indexes in `members_` of those waiting for a batch of fragments
+  size_t open_ = 0;              // the number of queried members that have no result yet
   size_t pieces_ = 0;            // fragments in flight, over all members
-  size_t long_bytes_ = 0;        // total size of the accepted fragmented responses
+  // The total size of the accepted responses that need several datagrams. It is limited to
+  // kLongAnswersBytesMax.
+  size_t long_bytes_ = 0;
 };
 
 }  // namespace muster::core::asking

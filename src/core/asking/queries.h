@@ -17,9 +17,10 @@
 
 namespace muster::core::asking {
 
-// Implements user queries. It dispatches each message to the Responder or an OpenQuery, and
-// schedules the outgoing queries round-robin, so that they share one send budget. The owner must
-// call Run() at next().
+// Implements user queries (`muster query`). It dispatches messages about incoming queries to the
+// Responder, and responses to the OpenQuery that awaits them. Outgoing queries take turns to send,
+// so that they share one budget of datagrams. The owner must call Run() at the time that next()
+// returns.
 class Queries : public QueryPort {
  public:
   // Limits the fragments in flight, over all queries, to this many full batches (about 120 kB).
@@ -39,7 +40,8 @@ class Queries : public QueryPort {
   // Returns when to call Run() next. Requests that are waiting to be sent count as due no earlier
   // than `pause_until`, but query timeouts are not postponed.
   TimePoint next(TimePoint pause_until) const;
-  // Sends up to about `room` datagrams, and returns the unused part of that budget.
+  // Handles timeouts, and sends pending requests and fragments, up to about `room` datagrams.
+  // Returns how much of `room` is left.
   size_t Run(size_t room);
   void Check() const;
 

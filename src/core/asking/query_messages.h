@@ -8,19 +8,21 @@
 #include "src/core/asking/query_port.h"
 #include "src/core/common/query_report.h"
 
-// The wire messages for queries. Their kKind values continue those in asking.h. They are sent only
-// to members of protocol level 4 or later. QUERIES.md shows the message flow.
+// The wire messages for queries. Their type tags (kKind) start at 3, because the messages in
+// asking.h use the lower values. They are sent only to members that run 0.10.0 or later
+// (wire::Level::kFourth). QUERIES.md shows the message flow.
 
 namespace muster::core::asking {
 
 // The header of every message, which identifies the query.
 struct QueryRef {
-  // A lane is a slot of the querying member. It holds one query at a time, and `number` increases
-  // with each query, so that receivers can detect duplicates.
+  // The querying member has a fixed number of slots ("lanes"), each for one open query at a time.
+  // `lane` identifies the slot, and `number` increases with each query. To detect duplicates, a
+  // receiver therefore only needs to store the highest number of each lane.
   uint64_t lane = 0;
   uint64_t number = 0;
-  // The send time of a request, which the response echoes to measure the round-trip time. It is 0
-  // in messages that neither need nor carry such an echo.
+  // The send time, in microseconds since the query began, plus 1. The response echoes it, so that
+  // the querying member can measure the round-trip time. It is 0 in messages that are not timed.
   uint64_t stamp = 0;
 
   template <typename Fields>
@@ -37,7 +39,9 @@ struct QueryRef {
 struct Request {
   static constexpr uint8_t kKind = 3;
   QueryRef ref;
-  uint64_t boot = 0;  // identifies the only agent process that may accept the query
+  // The start time of the agent process that is being queried. A restarted agent rejects the
+  // request, because its previous process may already have run the query.
+  uint64_t boot = 0;
   uint32_t left_ms = 0;
   FragmentedPayload::Head head = {};
 
@@ -51,7 +55,8 @@ struct Request {
   }
 };
 
-// Requests fragments of a response. An empty set lets the receiver discard the response.
+// Requests the `missing` fragments of a response. If `missing` is empty, the querying member needs
+// nothing more, and the queried member discards its stored response.
 struct Fetch {
   static constexpr uint8_t kKind = 4;
   QueryRef ref;
@@ -66,9 +71,11 @@ struct Fetch {
 
 // ---- Messages from a queried member ----
 
-// Reports why the response is not available yet.
+// Tells the querying member why the response to its query is not available yet.
 struct Progress {
   static constexpr uint8_t kKind = 5;
+  // kRunning: the handler has not finished. kReceiving: fragments of the query are missing. kBusy:
+  // the member has too many incoming queries. kOtherRun: Request::boot names another agent process.
   enum Stage : uint8_t { kRunning, kReceiving, kBusy, kOtherRun };
   QueryRef ref;
   uint8_t stage = kRunning;
@@ -84,10 +91,11 @@ struct Progress {
   }
 };
 
+// Carries the result of the query handler, with the first fragment of the response.
 struct Reply {
   static constexpr uint8_t kKind = 6;
   QueryRef ref;
-  uint8_t status = 0;  // QueryResult::Status
+  uint8_t status = 0;  // a QueryResult::Status: kAnswered, kFailed or kNoHandler
   uint32_t exit_code = 0;
   FragmentedPayload::Head head = {};
 

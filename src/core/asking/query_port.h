@@ -15,9 +15,12 @@
 
 namespace muster::core::asking {
 
-inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // per payload or response
-inline constexpr size_t kQueryLabelBytesMax = 256;           // per name or error detail
-inline constexpr size_t kQueriesMax = 16;                    // concurrent outgoing queries
+// The maximum size of a query's payload, and of one member's response.
+inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;
+// The maximum size of a query's name, and of the error detail in a response.
+inline constexpr size_t kQueryLabelBytesMax = 256;
+// The maximum number of outgoing queries that a node can have open at a time.
+inline constexpr size_t kQueriesMax = 16;
 inline constexpr Duration kQueryTimeMax = Duration::Seconds(600);
 // A response of up to kShortAnswerBytesMax fits one datagram and is always accepted. The total size
 // of the longer responses to one query is limited to kLongAnswersBytesMax.
@@ -29,7 +32,8 @@ inline constexpr size_t kAnsweringBytesMax = size_t{8} * 1024 * 1024;
 struct Query {
   std::string name;
   std::string payload;
-  std::vector<HostId> members;  // without duplicates; may include the local member
+  // The members to query. The list must have no duplicates, and may include the local member.
+  std::vector<HostId> members;
   Duration timeout;
 };
 
@@ -39,20 +43,22 @@ struct QueryBytes {
   size_t answering = 0;  // at most kAnsweringBytesMax
 };
 
-// Starts queries and responds to those of other members. Call the non-const methods only within
-// Node::Command, and with arguments that respect the limits above.
+// The interface through which the agent or simulator starts queries and responds to the queries of
+// other members. Call the non-const methods only from a callback passed to Node::Command().
+// Arguments must respect kQueryBytesMax, kQueryLabelBytesMax and kQueryTimeMax.
 class QueryPort {
  public:
   virtual ~QueryPort() = default;
 
-  // Starts a query, and returns the id that its reports carry: one kResult for each member, and
-  // then kEnd. None is reported during this call. Fails with kResourceExhausted if kQueriesMax
-  // queries are open.
+  // Starts a query and returns its id. The node later emits QueryReports with that id: one of kind
+  // kResult for each queried member, and then one of kind kEnd. No report is emitted during this
+  // call. Fails with kResourceExhausted if kQueriesMax queries are already open.
   virtual absl::StatusOr<uint64_t> Begin(Query query) = 0;
   // Ends an outgoing query without further reports. Members that have accepted it keep running it.
   virtual void Cancel(uint64_t id) = 0;
-  // Responds to a kQuery report. The status must be kAnswered, kFailed or kNoHandler. The call is
-  // ignored if the query already has a response, or if kOver was reported.
+  // Responds to the incoming query `id`, which a QueryReport of kind kQuery announced. The status
+  // must be kAnswered, kFailed or kNoHandler. The call is ignored if the query already has a
+  // response, or no longer needs one (QueryReport::Kind::kOver).
   virtual void Answer(uint64_t id, QueryResult result) = 0;
 
   virtual QueryBytes bytes() const = 0;

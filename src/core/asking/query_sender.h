@@ -15,8 +15,9 @@
 
 namespace muster::core::asking {
 
-// Sends query messages to members by id. Messages to the local member are queued, so that it can be
-// queried like any other. The owner must deliver them with TakeLoopbackMessages().
+// Sends query messages to members by id. Messages addressed to the local member go into a loopback
+// queue, so that the local member can be queried like any other. The owner must drain that queue
+// with TakeLoopbackMessages(), and handle each message as if it had come from the network.
 class QuerySender {
  public:
   static constexpr size_t kBatchMax = 16;  // fragments per batch

@@ -17,9 +17,11 @@
 
 namespace muster::core::asking {
 
-// Handles incoming queries, and reports each to the driver at most once. To detect duplicates, it
-// keeps the highest query number of each lane (see QueryRef), and rejects new queries rather than
-// evict one. Retries are left to the querying member. The owner must call Run() at next().
+// Handles incoming queries, and reports each one to the application at most once, even if the
+// request is retransmitted. To detect duplicates, it stores the highest query number for each query
+// slot ("lane", see QueryRef) of each querying member. At the memory limit it rejects new queries,
+// because evicting a stored number could let a query run twice. Only the querying member
+// retransmits. The owner must call Run() at the time that next() returns.
 class Responder {
  public:
   // How long the number of an expired query is kept to detect duplicates. No network delays a
@@ -50,8 +52,9 @@ class Responder {
     uint8_t status = 0;    // QueryResult::Status of the response
     uint32_t exit_code = 0;
     uint64_t number = 0;
-    uint64_t id = 0;           // QueryReport::id
-    FragmentedPayload parcel;  // kReceiving: the query; kAnswered: the answer
+    uint64_t id = 0;  // identifies the query to the application, as QueryReport::id
+    // Holds the partly received query in stage kReceiving, and our response in stage kAnswered.
+    FragmentedPayload parcel;
 
     size_t bytes() const;
   };
