@@ -18,10 +18,16 @@
 
 namespace muster::core::events {
 
-// Determines whether this member has all events and values that its peers have (CATCH_UP.md). It
-// has *matched* a peer if their digests are equal, or after an *audit*: the peer has listed all
-// marks (version vector entries) that differ, and this member has reached each of them. The caller
-// must send a request to TakeAsk() at ask_at(), and call Run() at complete_at().
+// Determines whether this member has all events and retained values that its peers have, so that
+// users can be told when data may be stale (CATCH_UP.md). Members compare version vectors, which
+// have one entry (Mark) for the last event of each sender and for the version of each key.
+//
+// This member has caught up with ("matched") a peer if the checksums of their version vectors are
+// equal. It has also caught up after a full comparison ("audit"), in which the peer lists the
+// entries that differ, and this member receives everything that it lacked.
+//
+// This class sends nothing. At the time ask_at(), the owner must start a comparison with the peer
+// that TakeAsk() returns. At the time complete_at(), the owner must call Run().
 class CatchUp {
  public:
   // After this many probe periods without evidence of being up to date, this member queries a peer.
@@ -29,12 +35,13 @@ class CatchUp {
   static constexpr int64_t kPeriodsUntilAsk = 5;
   // This long after a join, all reachable members are expected to be in the member list.
   static constexpr Duration kDiscoveryTime = Duration::Seconds(10);
-  // Unless a peer reports that its data is complete, a joining member synchronizes with all peers,
-  // or with kSample of them if there are more than kFewPeers. A sample of 64 would slow down the
-  // start of 128 agents by a tenth.
+  // A joining member synchronizes with every live peer, or with only kSample peers if there are
+  // more than kFewPeers. It stops early once it has caught up with a peer that has finished its own
+  // initial synchronization. A sample of 64 would make 128 agents start 10% more slowly.
   static constexpr size_t kFewPeers = 64;
   static constexpr size_t kSample = 24;
-  // The first request timeout after a join. It doubles up to one probe period.
+  // The timeout of the first synchronization request after a join. It doubles with each unanswered
+  // request, up to one probe period.
   static constexpr Duration kFirstPatience = Duration::Millis(25);
   // Once this member has synchronized with this many peers, the request timeout is half a probe
   // period, because fast retries would slow down the simultaneous start of many members.
@@ -47,8 +54,9 @@ class CatchUp {
       : turn_(turn), view_(view), values_outlive_holders_(values_outlive_holders) {}
 
   Proof proof() const { return {evidence_at_, is_whole(), !missing_.empty()}; }
-  // Returns whether the data is synchronized enough to serve to users. During the initial
-  // synchronization, a new member can make this false again.
+  // Returns whether this member has caught up with enough peers to serve its events and values to
+  // users. Until the initial synchronization ends, the result can return to false when a new peer
+  // appears, because that peer may have data that we lack.
   bool is_whole() const;
   // Returns whether the initial synchronization has ended with no value missing. A joining peer
   // then needs to synchronize only with this member.
@@ -56,17 +64,20 @@ class CatchUp {
 
   void OnMember(const HostId& id);
   void OnAsk(const HostId& peer);
-  // Returns whether to process a page of the version vector of `peer`. Pages are not numbered, so
-  // the initial synchronization accepts them only from the peer that was queried last.
+  // Returns whether to process a page of the version vector of `peer`. A page does not identify the
+  // request that it responds to, so during the initial synchronization only pages from the most
+  // recently queried peer are accepted.
   bool Accepts(const HostId& peer) const;
 
+  // Records that this member has every event and value that `peer` has.
   void OnMatch(const HostId& peer);
   // For each received page of a peer's version vector, call BeginList(), then Owe() for each entry
   // that is ahead of ours, and then EndList().
   void BeginList(const HostId& peer, bool is_first, bool is_peer_complete);
   void Owe(const Mark& mark);
   void EndList(bool is_last);
-  // Records that a bulk transfer is making progress, which postpones the next request.
+  // Records that a bulk download of retained values (see Transfer) has advanced. This postpones the
+  // next synchronization request.
   void OnProgress() {
     evidence_at_ = progress_at_ = turn_.now;
     unanswered_ = 0;
@@ -74,11 +85,14 @@ class CatchUp {
   // Call this when the local version vector entry of `subject` (a sender or key) has advanced.
   void OnMark(const HostId& subject, const Sequence& latest);
 
-  // Returns when to query a peer, unless regular traffic first shows that we are up to date.
+  // Returns when to send the next synchronization request to a peer. The time moves later whenever
+  // regular traffic shows that this member is up to date.
   TimePoint ask_at() const;
-  // Returns the peer to ask now, or null if there is none.
+  // Chooses the peer for the synchronization request that is due, and records the attempt. Returns
+  // null if no peer is alive.
   const MemberView* TakeAsk();
-  // Resets the back-off. Call it if no request was sent to the peer from TakeAsk().
+  // Resets the retry back-off. Call it after deciding not to send a synchronization request yet, so
+  // that the attempt does not count as unanswered.
   void Postpone() { unanswered_ = 0; }
 
   // Returns when Run() will end the initial synchronization.
@@ -86,7 +100,8 @@ class CatchUp {
   void Run();
 
  private:
-  // One agent process of a member.
+  // Identifies one agent process by its member id and start time (`boot`), so that a restarted peer
+  // can be told from its previous process.
   struct Process {
     HostId id;
     uint64_t boot;
@@ -102,9 +117,11 @@ class CatchUp {
     HostId asked = {};              // the peer that was queried last
     std::set<HostId> matched = {};  // the live peers that we have caught up with
   };
+  // A comparison of version vectors with one peer. It ends when the peer has listed all entries
+  // that differ, and we have received the events and values that we lacked.
   struct Audit {
     Process peer;
-    bool is_peer_complete;  // whether the peer reported that its own data is complete
+    bool is_peer_complete;  // the peer reported that it has finished its initial synchronization
     bool is_listed;
     // The peer's version vector entries that are still ahead of ours, by sender or key.
     LookupMap<HostId, Sequence> owed;
@@ -134,11 +151,13 @@ class CatchUp {
   TimePoint evidence_at_;
   Sync sync_;
   std::optional<Audit> audit_;
-  // The retained values that peers listed during an initial synchronization, but that have not
-  // arrived, by key id. Entries are kept when a comparison with another peer begins.
+  // The retained values that peers listed during an initial synchronization, but that we have not
+  // received, indexed by the hash of their name and key. Entries survive a switch to another peer,
+  // so that catching up with a peer that also lacks a value does not hide the loss.
   std::map<HostId, MissingValue> missing_;
 
-  // The positions of NextPeer(false) and NextPeer(true) in the member table.
+  // The round-robin cursors of NextPeer() in the member table: [0] for choosing among all live
+  // peers, and [1] for choosing among the peers that we have not caught up with.
   size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};
   TimePoint asked_at_;
   TimePoint progress_at_;  // when a comparison with a peer or a bulk transfer last advanced

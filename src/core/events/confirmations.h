@@ -16,12 +16,14 @@
 
 namespace muster::core::events {
 
-// Provides flow control by tracking which local events all live members have received. The history
-// may evict those immediately, so a burst runs at the pace of the slowest member (BURSTS.md).
+// Provides flow control by tracking which locally published events all live members have received
+// ("confirmed"). Each sender has a quota in History, the buffer of recent events. Confirmed events
+// can be evicted immediately to free that quota, so a burst of events runs at the pace of the
+// slowest member (BURSTS.md).
 //
-// A *round* polls the members repeatedly, until all have the last event that was sent before it
-// began. Rounds run only while this sender fills its share of the history quickly. The owner must
-// call Run() at next().
+// A polling round asks the members repeatedly, until all have received the last event that was sent
+// before the round began. Rounds run only while this member uses up its quota quickly. The owner
+// must call Run() at the time that next() returns.
 class Confirmations {
  public:
   static constexpr size_t kAtOnce = 64;  // the number of members that are polled concurrently
@@ -32,15 +34,17 @@ class Confirmations {
   Confirmations(Turn* turn, const View& view, Mailer* mailer, Roster* roster, History* history)
       : turn_(*turn), view_(view), mailer_(*mailer), roster_(*roster), history_(*history) {}
 
-  // Returns whether the versions of all members support confirmations.
+  // Returns whether every member runs a version that can confirm which events it has received.
   bool is_possible() const { return view_.table().level() >= wire::Level::kFourth; }
-  // Records whether this host has a backlog of events to write. While it does, it confirms no
-  // events, which slows down all senders.
+  // Records whether this host has a backlog of events to write to disk. During a backlog, this host
+  // does not confirm the receipt of events, which makes their senders slow down.
   void set_behind(bool is_behind) { is_behind_ = is_behind; }
   bool is_behind() const { return is_behind_; }
-  // Call this for each local event that is sent.
+  // Call this for each locally published event that is sent. Once enough events or bytes have been
+  // counted, the members are polled for what they have received.
   void Count(const UserEvent& event);
-  // Requests a polling round even if few events were sent. Call it when a send was rejected.
+  // Schedules a poll of which events the members have received, even if few events were sent. Call
+  // it when flow control has rejected an event, because confirmed events free buffer space.
   void Hurry() { is_due_ = true; }
   void OnPosition(const Source& source, const Position& position);
 
@@ -54,7 +58,7 @@ class Confirmations {
   };
   bool must_begin() const;
   void Begin();
-  // Asks the next `count` unconfirmed members whether they have received the event `goal_`.
+  // Asks up to `count` more members of `open_` whether they have received our events up to `goal_`.
   void Ask(size_t count);
   void End();
 
@@ -73,7 +77,7 @@ class Confirmations {
 
   Mark goal_;               // the event that members must confirm in this polling round
   std::vector<Open> open_;  // the members to poll, sorted by id
-  size_t missing_ = 0;      // entries of `open_` that have not confirmed
+  size_t missing_ = 0;      // the number of members in `open_` that have yet to confirm `goal_`
   size_t asked_ = 0;        // the index in `open_` of the next member to poll
   int waits_ = 1;
   TimePoint ask_at_ = TimePoint::Never();  // when to poll next; Never() between polling rounds

@@ -13,22 +13,22 @@
 
 namespace muster::core::events {
 
-// Wraps Events so that stored events do not leak into another cluster. Between Confine() and
-// Lift(), it suspends all event traffic while the member list is incomplete or has a live member
-// that was not passed to Admit(). The constructor stores `this` in `*start.confinement`, so that
-// pointer must not be null.
+// Wraps Events so that events loaded from disk do not leak if this host has been moved to another
+// cluster. Between Confine() and Lift(), it suspends all event traffic while the member list is not
+// yet synchronized, or has a live member that was not passed to Admit(). The constructor stores
+// `this` in `*start.confinement`, so that pointer must not be null.
 class GatedEvents : public Guest, public Port, public Confinement {
  public:
   GatedEvents(const GuestTools& tools, const Start& start);
 
-  // ---- Confinement ----
+  // ---- Confinement interface: controls which members may receive the events ----
   void Confine() override;
   void Admit(const HostId& member) override;
   void Lift() override { is_lifted_ = true; }
   void BeginAnew() override;
   std::optional<bool> HasOtherValues(const HostId& member) override;
 
-  // ---- Port ----
+  // ---- Port interface: called by the application that publishes and reads events ----
   SendResult Send(Draft draft) override;
   void Written(const Sequence& last) override;
   void Drain() override { events_->Drain(); }
@@ -37,7 +37,7 @@ class GatedEvents : public Guest, public Port, public Confinement {
   Stats stats() const override { return events_->stats(); }
   Proof proof() const override { return events_->proof(); }
 
-  // ---- Guest ----
+  // ---- Guest interface: called by the Node, which runs this class as a protocol extension ----
   void OnPacket(const Source& source, std::string_view body) override;
   void OnDigest(const Source& source, uint32_t theirs) override;
   void OnMember(const HostId& id) override { events_->OnMember(id); }
@@ -48,7 +48,7 @@ class GatedEvents : public Guest, public Port, public Confinement {
  private:
   // The progress of HasOtherValues() for one member.
   struct Comparison {
-    uint64_t after = 0;  // the paging cursor for Ask::after
+    uint64_t after = 0;  // where the next page of the member's version vector starts (Ask::after)
     std::optional<bool> has_other_values;
   };
 
@@ -57,14 +57,20 @@ class GatedEvents : public Guest, public Port, public Confinement {
   void Compare(const HostId& member, std::string_view body);
 
   GuestTools tools_;
-  Start as_new_;  // the history limits, for BeginAnew()
+  // The options with which BeginAnew() recreates `events_`: the original size limits, and no stored
+  // events.
+  Start as_new_;
   std::optional<Events> events_;
   LookupSet<HostId> admitted_;
   LookupMap<HostId, Comparison> comparisons_;
   bool is_lifted_;
-  Sequence written_;  // a Written() call that is deferred while traffic is suspended
-  // The member table revision for which has_stranger_ is cached, or 0 if the cache is invalid.
+  // The argument of the last Written() call made while event traffic was suspended. Run() forwards
+  // it to `events_` when traffic resumes.
+  Sequence written_;
+  // The member table revision for which `has_stranger_` was computed, or 0 to force a
+  // recomputation.
   mutable uint64_t revision_ = 0;
+  // Whether any live peer has not been passed to Admit().
   mutable bool has_stranger_ = false;
 };
 

@@ -14,9 +14,10 @@
 
 namespace muster::core::events {
 
-// Tracks whether every event that this process has accepted has reached at least one peer, so that
-// the member can leave without losing any. Until Drain(), it only observes regular traffic.
-// Afterwards, the owner must call Run() at next().
+// Tracks whether every event published by this process has reached at least one peer, so that the
+// member can leave the cluster without losing events. Until Drain() is called, this class only
+// observes regular traffic. Afterwards it polls peers, and the owner must call Run() at the time
+// that next() returns.
 class Handoff {
  public:
   Handoff(Turn* turn, Mailer* mailer, Roster* roster, const MarkTable& marks)
@@ -31,12 +32,12 @@ class Handoff {
   void OnDigest(uint32_t digest);
   void OnMarks(const std::vector<Mark>& marks);
 
-  // Starts to poll the peers in turn. A polled peer fetches the local events that it lacks, and
-  // reports the last one that it has.
+  // Starts to poll the peers one after another, in preparation for leaving the cluster. A polled
+  // peer fetches any of our events that it lacks, and reports the last one that it has received.
   void Drain() { poll_at_ = turn_.now; }
   bool is_draining() const { return !poll_at_.is_never(); }
-  // Call this before responding to a request for local events. If polling over UDP has not
-  // succeeded, the response is then also sent over TCP.
+  // Call this before responding to a peer's request for our events. After more than kUdpPolls
+  // polls, UDP may be blocked, so this makes the response go over TCP as well.
   void OnPull(const Address& from);
 
   TimePoint next() const { return has_undelivered() ? poll_at_ : TimePoint::Never(); }

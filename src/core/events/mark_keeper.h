@@ -14,14 +14,18 @@
 
 namespace muster::core::events {
 
-// The version vector writer: all changes to the MarkTable must go through it, so that Checks is
-// notified and entries ("marks") expire together with their events. Inactive senders expire after
-// kMemory, and so do tombstones unless keeps_removals(). If all members have protocol level 5, a
-// member's value expires with that member, so that no removal has to be sent (SCALE.md).
+// Updates and expires the entries of the version vector (MarkTable). An entry, or Mark, holds the
+// last event of one sender or the version of one retained key. All changes must go through this
+// class, so that anti-entropy (Checks) is notified, and entries expire together with their events.
+//
+// Inactive senders expire after a week (kMemory). So do the tombstones of deleted keys, unless
+// keeps_removals() is true. If all members run 0.11.0 or later, a per-member value, such as a
+// service list, expires after its member has failed or left, without a deletion message (SCALE.md).
+// The owner must call OnMember() when a member changes, and Run() at the time that next() returns.
 class MarkKeeper {
  public:
   // How long a per-member value, such as a service list, is still synchronized after its member has
-  // failed or left. The value of an unknown member is also kept for this long.
+  // failed or left. A value whose member is not in the member list is dropped after this long.
   static constexpr Duration kGrace = Duration::Seconds(600);
   static constexpr size_t kAtOnce = 1024;
 
@@ -32,14 +36,17 @@ class MarkKeeper {
   void SetMark(const Mark& mark);
   void OnMember(const HostId& id);
 
-  // Returns whether tombstones of user values are evicted by count only, not by age (VALUES.md).
+  // Returns whether the tombstones of deleted keys are kept until there are too many, instead of
+  // expiring after a week (VALUES.md). It is false for service lists, and while a member runs a
+  // version before 0.13.0.
   bool keeps_removals() const {
     return name_.empty() &&
            (!has_older_member_ || tools_.view.table().level() >= wire::Level::kSixth);
   }
   void EvictRemovals();
   TimePoint begins() const { return begins_; }
-  // Returns whether an event is skipped because it was sent before this member first started.
+  // Returns whether an event that `sender` sent at `sent_at` should be skipped, because a new
+  // member does not receive events from before its first start.
   bool PredatesThisMember(const HostId& sender, TimePoint sent_at) const;
 
   TimePoint next() const { return std::min({due_.next(), review_at_, forget_at_}); }
@@ -56,21 +63,25 @@ class MarkKeeper {
   void Forget();
 
   GuestTools tools_;
-  const std::string_view name_;  // the event name of per-member values, or empty
-  const TimePoint begins_;       // a new member skips events from before this time
+  // The event name of the values that expire with their member, such as service lists. It is empty
+  // if this instance handles user events.
+  const std::string_view name_;
+  const TimePoint begins_;  // a new member skips events from before this time
   MarkTable& marks_;
   History& history_;
   Retained& retained_;
   Checks& checks_;
   bool is_on_ = tools_.view.table().level() >= wire::Level::kFifth;
-  // Whether a member below protocol level 6, which expires tombstones by age, may be present.
+  // Whether the cluster may have a member that runs a version before 0.13.0. Those versions expire
+  // the tombstones of deleted keys by age, so this member must do so too.
   bool has_older_member_ = false;
-  DeadlineHeap<HostId> due_;  // when to call Review() for each value
-  // The keys in `retained_` that still need a Review() because the cluster reached or fell below
-  // protocol level 5.
+  DeadlineHeap<HostId> due_;  // when to check each per-member value for expiry, with Review()
+  // The keys in `retained_` that Review() must examine again, because the expiry of per-member
+  // values was switched on or off. Expiry is on only while all members run 0.11.0 or later.
   std::vector<HostId> unreviewed_;
   TimePoint review_at_ = TimePoint::Never();
-  // When to expire inactive senders and tombstones, or Never() if the version vector is empty.
+  // When to next expire inactive senders and the tombstones of deleted keys, or Never() if the
+  // version vector is empty.
   TimePoint forget_at_ = TimePoint::Never();
 };
 

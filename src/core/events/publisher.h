@@ -17,8 +17,10 @@
 
 namespace muster::core::events {
 
-// The send path for local events. It validates and rate-limits them, queues them in Outgoing, and
-// passes them to the Spreader. Everything in Parts must outlive this object.
+// The send path for events that this member publishes. It validates and rate-limits each event,
+// queues it in Outgoing until it is on disk, and then passes it to Spreader for broadcast. The
+// objects in Parts must outlive this object. The owner must call Pump() after each input, and Run()
+// at the time that next() returns.
 class Publisher {
  public:
   struct Parts {
@@ -40,10 +42,11 @@ class Publisher {
       : tools_(tools), only_values_(only_values), parts_(parts) {}
 
   SendResult Send(Draft draft);
-  // Sends queued events and receipt requests while the send window has room. The owner must call it
-  // after processing each input.
+  // Sends queued events, and requests for delivery receipts, until the limit on unacknowledged
+  // transmissions is reached. The owner must call this after each input, which may have freed room.
   void Pump();
-  // Returns whether an event was published while there were no peers, and can now be sent to one.
+  // Returns whether an event that was published while no peer was up must be broadcast now, because
+  // a peer has appeared.
   bool MustTell() const { return untold_ != nullptr && tools_.view.others_up() > 0; }
 
   // Returns when Run() is due. It is also due whenever MustTell() is true.
@@ -51,8 +54,9 @@ class Publisher {
   void Run();
 
  private:
-  // Returns an error if the event cannot be sent. Turns the removal of a nonexistent value into an
-  // ordinary event if its tombstone cannot be recorded, unless Draft::is_early is set.
+  // Returns an error if the event cannot be sent. This can also modify `draft`: if it deletes a key
+  // that has no value here, and no tombstone can be kept for the key, it becomes a non-retained
+  // event. Draft::is_early prevents that change, because peers may then hold a value to delete.
   absl::Status Validate(Draft* draft) const;
   // Sends one queued event, or one batch of small events. Returns false if none is ready.
   bool SendNext();

@@ -11,25 +11,27 @@
 
 namespace muster::core::events {
 
-// Transfers all retained values over one TCP stream, which is faster than pulling many of them
-// individually (SCALE.md). It implements both sides. The receiver requests a few pages at a time,
-// so it sets the pace and the sender keeps no state. The owner must call Run() at next().
+// Downloads all retained values from a peer over one TCP stream, which is faster than requesting
+// many values individually (SCALE.md). This class also serves the downloads of other members. The
+// receiver requests a few pages at a time, so it sets the pace and the sender keeps no state. The
+// owner must call Run() at the time that next() returns.
 class Transfer {
  public:
   static constexpr int kPagesAtOnce = 2;
-  // A transfer starts only if at least kLackMin values, and at least 1/kLackShare of the peer's
-  // values, are missing.
+  // A bulk download starts only if this member lacks at least kLackMin values, and at least
+  // 1/kLackShare of the number of values that the peer has.
   static constexpr size_t kLackMin = 32;
   static constexpr size_t kLackShare = 8;
-  // After this many streams without progress, values are pulled individually.
+  // After this many TCP connections in a row have delivered nothing, the bulk download is
+  // abandoned, and values are requested individually.
   static constexpr int kTriesMax = 2;
   static constexpr Duration kPatience = Duration::Seconds(4);
 
   Transfer(const GuestTools& tools, const MarkTable& marks, const Retained& retained)
       : tools_(tools), marks_(marks), retained_(retained) {}
 
-  // Starts to fetch all retained values from `peer`; `theirs` is how many it has. Returns false if
-  // the caller should request values individually instead.
+  // Starts to download all retained values from `peer`, which has `theirs` values. Returns false if
+  // the caller should request values individually instead, for example because few are missing.
   bool Begin(const HostId& peer, uint64_t theirs);
   // Makes the next transfer start from the first value. Call it when a comparison of version
   // vectors with a peer has finished.
@@ -52,7 +54,7 @@ class Transfer {
   const MarkTable& marks_;
   const Retained& retained_;
   StreamId stream_ = 0;
-  uint64_t after_ = 0;  // the cursor from which a new stream resumes
+  uint64_t after_ = 0;  // the key hash up to which values were received; a retry resumes there
   int tries_ = 0;
   TimePoint late_at_;
 };

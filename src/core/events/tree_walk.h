@@ -9,12 +9,15 @@
 
 namespace muster::core::events {
 
-// Finds where our version vector differs from a peer's without exchanging all of it. As in a Merkle
-// tree, it descends only into prefixes whose checksums differ, one request at a time (SCALE.md).
-// The owner must call Run() at next().
+// Finds where our version vector differs from a peer's, without exchanging the entire vector.
+// Entries are grouped by the prefixes of their ids. As in a Merkle tree, the comparison descends
+// only into the groups whose checksums differ, one request at a time (SCALE.md). The owner must
+// call Run() at the time that next() returns.
 class TreeWalk {
  public:
-  static constexpr int kTriesMax = 6;  // attempts per request; the root request is sent only once
+  // The maximum number of attempts for each request. The first request of a comparison is never
+  // retried, because abandoning the comparison at that point loses no progress.
+  static constexpr int kTriesMax = 6;
 
   TreeWalk(const Turn& turn, Mailer* mailer, const MarkTable& marks)
       : turn_(turn), mailer_(*mailer), marks_(marks) {}
@@ -38,7 +41,9 @@ class TreeWalk {
   const MarkTable& marks_;
   HostId peer_;
   Address address_;
-  std::vector<Prefix> open_;  // a stack of prefixes to compare; the top one is in flight
+  // A stack of the id prefixes whose version vector entries have yet to be compared. The
+  // outstanding request is for the last element.
+  std::vector<Prefix> open_;
   int tries_ = 0;
   TimePoint late_at_;
 };

@@ -10,14 +10,16 @@
 
 namespace muster::core::events {
 
-// Generates event epochs and value versions that no earlier process of this member has used, even
-// if its disk was restored from a backup (RESTORES.md). They are wall-clock times, in units of 10
-// ms since 1970.
+// Generates numbers that no earlier process of this member has used, for Sequence::epoch and for
+// the versions of retained values. A counter on disk would repeat numbers after a restore from a
+// backup (RESTORES.md), so the numbers are wall-clock times, in units of 10 ms since 1970. `turn`
+// must outlive this object.
 class UniqueNumbers {
  public:
   explicit UniqueNumbers(const Turn& turn) : turn_(turn), is_first_run_(turn.identity.epoch <= 1) {}
 
-  // Returns whether the member has never run before, in which case plain counters are unique.
+  // Returns whether this is the member's first agent process. If so, callers can simply count from
+  // 1, because no earlier process can have used a number.
   bool is_first_run() const { return is_first_run_; }
 
   // Converts microseconds since 1970 (0 means now) to units of 10 ms. Returns 0 if the time is
@@ -30,23 +32,27 @@ class UniqueNumbers {
 
   uint64_t Above(uint64_t known, uint64_t time_us = 0) const {
     const uint64_t time = OfTime(time_us);
-    // If the clock is behind, the microseconds of the start time distinguish two processes.
+    // If the clock is not ahead of `known`, skip ahead by an amount derived from the process start
+    // time, so that two processes restored from one backup are unlikely to choose the same number.
     const uint64_t skipped = known + 1 + turn_.identity.attributes.boot % kSkipMax;
     return std::min(time > known ? time : skipped, Incarnation::kEpochMax);
   }
 
-  // Returns whether `number` predates the process that started at `boot`, or nullopt if either is
-  // not a plausible time.
+  // Returns whether `number`, a time in units of 10 ms, is earlier than the process start time
+  // `boot`, in microseconds. Returns nullopt if `number` is too small to be a time, or if `boot` is
+  // implausibly far in the future.
   static std::optional<bool> IsBefore(uint64_t number, uint64_t boot) {
     if (number < kTimeMin || boot / kStepUs >= kTimeMax) return std::nullopt;
     return number < boot / kStepUs;
   }
 
  private:
-  static constexpr uint64_t kTimeMin = 100'000'000'000;  // the year 2001
+  // The year 2001, in units of 10 ms since 1970. Smaller numbers are counters, not times.
+  static constexpr uint64_t kTimeMin = 100'000'000'000;
   static constexpr uint64_t kStepUs = 10'000;
   static constexpr uint64_t kSkipMax = 10'000;
-  // The year 2144. A clock that is far ahead must not use up all numbers.
+  // The year 2144, in units of 10 ms since 1970. Later clock readings are ignored, so that a wrong
+  // clock cannot exhaust the range of numbers.
   static constexpr uint64_t kTimeMax = Incarnation::kEpochMax / 2;
 
   const Turn& turn_;

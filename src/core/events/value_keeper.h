@@ -14,8 +14,9 @@
 
 namespace muster::core::events {
 
-// Merges values into the retained set, and keeps the version vector consistent with that set. It
-// also creates and applies patches. The objects that it points to must outlive it.
+// Writes values to Retained, the store of the newest value of each key, and updates the version
+// vector with each write, so that the store and the vector stay consistent. It also creates and
+// applies deltas (patches.h). `history` and the objects passed by pointer must outlive this object.
 class ValueKeeper {
  public:
   // Restores the saved values from `start.retained`.
@@ -24,22 +25,26 @@ class ValueKeeper {
 
   bool keeps_removals() const { return mark_keeper_.keeps_removals(); }
 
-  // Merges a retained event without reporting it. Returns false if the set has a newer value.
+  // Stores a retained event as the value of its key, without notifying the application. Returns
+  // false if the event was not stored, for example because the key has a newer value.
   bool TakeValue(const UserEventRef& event);
-  // Merges an event that bypasses ordered delivery, and reports its value as kValue if it is new.
+  // Stores the value of a retained event that is not being delivered in its sender's order. If the
+  // value is new, notifies the application with an EventReport of kind kValue.
   void TakeValueAlone(const UserEventRef& event);
-  // Merges the values of the buffered events in (`after`, `last`], which delivery is skipping.
+  // Stores the retained values among the buffered events of `sender` in the range (`after`,
+  // `last`]. Call it when ordered delivery skips that range, so that the values are not lost.
   void TakeHeldValues(const HostId& sender, const Sequence& after, const Sequence& last);
   // Applies any buffered deltas (see patches.h) to the retained value with the key of `of_key`.
   void TakePatches(const UserEvent& of_key);
-  // Returns a patch to send instead of `value`, or null if the full value must be sent.
+  // Returns an event with the delta `change`, to send instead of `value`. Returns null if the full
+  // value must be sent.
   std::shared_ptr<UserEvent> PatchFor(const UserEvent& value, std::string_view change) const;
 
  private:
   bool IsOld(const UserEvent& event) const { return event.sent_at < tools_.turn.now - kMemory; }
 
   GuestTools tools_;
-  const ApplyChange apply_change_;  // may be null
+  const ApplyChange apply_change_;  // applies a delta to a payload; null if deltas are not used
   const History& history_;
   Retained& retained_;
   MarkKeeper& mark_keeper_;
