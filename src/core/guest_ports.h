@@ -1,8 +1,8 @@
 #pragma once
 
-// Include this beside node.h to use the protocol extensions ("guests"). It provides the interface
-// of each extension, and the field codec for messages that are sent through them
-// (guests/README.md).
+// Include this header in addition to node.h to use the protocol extensions ("guests"), such as user
+// events and queries. It provides the interface of each extension, and the codec for the fields of
+// extension messages (guests/README.md).
 
 #include "src/core/asking/port.h"        // IWYU pragma: export
 #include "src/core/asking/query_port.h"  // IWYU pragma: export

@@ -20,7 +20,7 @@ struct QueryResult {
     kTooOld,         // the member's version does not support queries, so nothing was sent
     kGone,           // the member is no longer up
     kRestarted,      // the member restarted, and its previous process may have run the query
-    kDropped,        // the response was discarded because of kLongAnswersBytesMax
+    kDropped,        // the response was discarded, as all responses together were too large
     // The remaining values describe the state when the query timed out.
     kSilent,     // the member never responded
     kBusy,       // the member had too many incoming queries
@@ -33,7 +33,8 @@ struct QueryResult {
   uint32_t exit_code = 0;   // kFailed: the handler's exit code, or 0 if it has none
 };
 
-// A notification about a query, from a node to its driver (../asking/query_port.h).
+// A notification about an incoming or outgoing query. The code that drives a Node reads these from
+// Effects::query_reports(), and acts through QueryPort (../asking/query_port.h).
 struct QueryReport {
   enum class Kind : uint8_t {
     kQuery,   // `member` sent a query; respond with QueryPort::Answer(id, ...)
@@ -42,7 +43,7 @@ struct QueryReport {
     kEnd,     // our query `id` has all its results
   };
   Kind kind = Kind::kQuery;
-  uint64_t id = 0;  // unique among the incoming and outgoing queries of this process
+  uint64_t id = 0;  // identifies the query among all incoming and outgoing ones of this process
   HostId member = HostId();
   std::string name = {};          // for kQuery: the name of the query
   std::string payload = {};       // for kQuery: the input for the handler

@@ -18,8 +18,9 @@
 namespace muster::core {
 
 // Handles members whose packets do not come from their advertised address, for example behind a NAT
-// (README.md, "Sources"). Because a source address can be forged, it is accepted only after a
-// challenge over TCP. The node must call BeginCall() before it processes each input.
+// (README.md, "Sources"). Because a source address can be forged, it is first verified by a
+// challenge: we send a random number over TCP to the advertised address, and the member must echo
+// the number in a datagram. The node must call BeginCall() before it processes each input.
 class Sources : public Part {
  public:
   // Verifying a source address (a "challenge") opens a TCP connection. To limit the cost of forged
@@ -31,11 +32,14 @@ class Sources : public Part {
       : Part(turn), view_(view), streams_(*streams) {}
 
   void BeginCall() { caller_ = {}; }
-  // Resolves the origin of a datagram. If `from` is verified for `sender`, Source::from is the
-  // advertised address. Until the next BeginCall(), responses are sent to `from`.
+  // Determines whether a datagram from the address `from` really belongs to the member `sender`. If
+  // `from` is that member's advertised address or verified source address, the result is `known`
+  // and holds the advertised address. Until the next BeginCall(), responses are routed to `from`.
   Source Identify(const HostId& sender, const Address& from);
-  // Handles a datagram from an unverified address by challenging its alleged sender. If the
-  // datagram completes a challenge, returns the datagram that was held back meanwhile, if any.
+  // Handles a datagram from an unverified source address. Asks the alleged sender over TCP to echo
+  // a random number, and buffers at most one datagram until the echo arrives. If `packet` is that
+  // echo, returns the buffered datagram for the caller to process. Returns an empty string if there
+  // is nothing to process.
   std::string OnUnknown(const Address& from, const wire::Packet& packet, std::string_view bytes);
   // If this request, received over TCP, is a peer's challenge to verify our source address, echoes
   // its sequence number in a datagram.
@@ -44,10 +48,12 @@ class Sources : public Part {
   // member's advertised address.
   void OnFrame(StreamId stream, const wire::StreamMessage& frame);
 
-  // Where to send datagrams for this advertised address.
+  // Returns where to send datagrams for the member with this advertised address: either that
+  // address, or the verified source address of the member's own datagrams (for example, its NAT).
   const Address& WayTo(const Address& advertised) const;
-  // Switches between the member's advertised address and its verified source address. Call it when
-  // the member is responsive, but not to our datagrams.
+  // Switches the destination of our datagrams between the member's advertised address and its
+  // verified source address, if it has one. Call it when the member has responded over TCP or
+  // through a relay, but not to a direct UDP ping.
   void TryOtherWay(const HostId& member);
 
   void OnChange(const Change& change);

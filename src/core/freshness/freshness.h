@@ -12,12 +12,13 @@
 
 namespace muster::core {
 
-// Returns a non-zero id for one agent process of a member. All versions must compute the same id.
+// Returns a non-zero id for the agent process of member `id` that started at the time `boot`. The
+// result is sent in packets, so the computation must never change.
 uint32_t RunOf(const HostId& id, uint64_t boot);
 
-// Provides replay protection across restarts. It labels outgoing packets with the receiver's
-// RunOf(), and rejects incoming ones that were meant for another process. The node must call
-// BeginCall() before it processes each input.
+// Provides replay protection across restarts. It labels each outgoing packet with the id of the
+// receiver's current agent process (see RunOf()), and rejects incoming packets that were meant for
+// another process. The node must call BeginCall() before it processes each input.
 class Freshness : public RunLabels {
  public:
   Freshness(Turn* turn, const View& view);
@@ -36,8 +37,10 @@ class Freshness : public RunLabels {
   const Replays replays_;
   const uint32_t own_run_;
   const View& view_;
-  LookupMap<Address, HostId> holders_;  // a cache for MemberAt(); entries can be stale
-  Address asker_;                       // the source of the datagram being processed
+  // Caches which member has each address, for MemberAt(). Entries can be stale, so MemberAt()
+  // checks each one against the member table.
+  LookupMap<Address, HostId> holders_;
+  Address asker_;  // the source address of the ping, ack or pull being processed, if any
   uint32_t askers_run_ = 0;
 };
 

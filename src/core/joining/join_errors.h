@@ -12,9 +12,11 @@ namespace muster::core {
 
 Error RefusalError(const wire::StreamMessage& answer, const Identity& self);
 Error OtherClusterError(const wire::StreamMessage& answer, const Identity& self);
-// Describes a connection that ended early. Unless `why` is ok(), it replaces the default error.
+// Returns the error for a join whose connection ended before a response arrived. The error is based
+// on `why` if that holds an error, and otherwise on a default text for `end`.
 Error StreamEndError(StreamEnd end, const Error& why, const Identity& self);
-// Describes a peer that admitted us at `dialled`, but does not respond at its advertised address.
+// Returns the error for a peer that accepted our join at the address `dialled`, but does not
+// respond at the address that it advertises. `door` holds that peer's attributes.
 Error UnreachableDoorError(const wire::Attributes& door, const Address& dialled);
 
 }  // namespace muster::core

@@ -19,19 +19,21 @@
 
 namespace muster::core {
 
-// The awaited members: those that were known before a restart, but are not in the table yet
-// (FORMER.md, "After a restart"). Any that do not return in time are declared failed, so that a
-// restart does not hide an outage. The node must report table changes, and call Run() at next().
+// Tracks the members that this node knew before it restarted, and that have not reappeared in the
+// member table (FORMER.md, "After a restart"). Members that do not reappear in time are declared
+// failed, so that a restart does not hide an outage. The node must call OnChange() for each change
+// to the member table, and Run() at the time that next() returns.
 class Recall : public Part {
  public:
-  // `former` holds what MemoryOf() returned in the previous process.
+  // `former` holds the member records that the previous agent process saved (see MemoryOf()).
   Recall(Turn* turn, const View& view, OwnNetwork* network, Prober* prober, AddressBook* book,
          Claims* claims, const std::vector<wire::Update>& former);
 
   // Ids() lists the members to save for the next start, and MemoryOf() returns the record of each.
   std::vector<HostId> Ids() const;
   std::optional<wire::Update> MemoryOf(const HostId& id) const;
-  // Returns the members that will be declared failed unless they return.
+  // Returns the members that were known before our restart and have not reappeared. They will be
+  // declared failed unless they reappear in time.
   std::vector<const wire::Update*> Awaited() const;
   // Returns how many members known before our restart have not reappeared, excluding those that had
   // already failed.
@@ -39,7 +41,8 @@ class Recall : public Part {
   // Returns whether a member saved before our restart may still be running, so that a local network
   // fault could explain why it does not respond.
   static bool IsMissed(const wire::Update& member);
-  // Returns the epoch of the member's saved incarnation number, or 0 if no record is saved.
+  // Returns the member's start count (Incarnation::epoch()) according to its saved record, or 0 if
+  // no record is saved.
   uint64_t EpochOf(const HostId& id) const;
   // Returns whether the host is a member now, or was one before the restart.
   bool Knows(const HostId& id) const { return view_.Has(id) || Find(id) != nullptr; }
@@ -61,8 +64,8 @@ class Recall : public Part {
   void Check() const;
 
  private:
-  // Returns the saved record of a member that has not reappeared since our restart, or that has
-  // left but is still shown to users. Otherwise returns null.
+  // Returns the saved record of a member that has not reappeared since our restart, or that left
+  // recently and is not in the member table. Otherwise returns null.
   const wire::Update* Find(const HostId& id) const;
   void Count(const wire::Update& member, int sign);
   void ForgetAwaited();
@@ -79,11 +82,12 @@ class Recall : public Part {
   Claims& claims_;
   // The members that have not reappeared since our restart, with the failure reason to declare.
   std::map<HostId, wire::Update> former_;
-  // All members from before the restart, including those that have returned. The value is true if
-  // the member's version also saves its peers.
+  // The members known before our restart, including those that have reappeared. The value is true
+  // if the member runs a version that also saves its member list, and so should still know us.
   std::map<HostId, bool> remembered_;
-  // Members that started long before us, by their own clocks. If a reported uptime confirms that,
-  // the cluster's member list is newer than our saved one, so we stop waiting for saved members.
+  // Members whose start time is long before ours. Clocks can be wrong, so each is asked for its
+  // uptime. A long uptime shows that the cluster kept running without us and has a newer member
+  // list than our saved one, so we then stop waiting for the saved members.
   std::vector<HostId> earlier_;
   size_t not_back_ = 0;
   size_t missed_ = 0;

@@ -10,17 +10,17 @@
 
 namespace muster::core {
 
-// Whether `heir` takes the place of `former`, once that member is known to be down. An address
-// counts only for a host that is new to the cluster, because DHCP and pod networks also reassign
-// addresses among existing members.
+// Returns whether the host `heir` replaces the member `former`, assuming that `former` is down. An
+// equal name is always enough. An equal address is enough only if `heir` is new to the cluster,
+// because DHCP and pod networks also reassign addresses among existing members.
 inline bool IsSuccessor(const wire::Attributes& heir, bool is_new_host,
                         const wire::Attributes& former) {
   return heir.name == former.name || (is_new_host && heir.address == former.address);
 }
 
 // Marks a failed member as left when another host has taken over its name or address, so that
-// replaced hosts do not stay listed as failed (FORMER.md, "Replaced hosts"). The node must report
-// table changes, and call Run() at next().
+// replaced hosts do not stay listed as failed (FORMER.md, "Replaced hosts"). The node must call
+// OnChange() for each change to the member table, and Run() at the time that next() returns.
 class Successors : public Part {
  public:
   // `is_new_host` is true if this node has no saved members from a previous process.
@@ -42,7 +42,8 @@ class Successors : public Part {
   Claims& claims_;
   bool is_new_host_;
   std::vector<HostId> changed_;  // changed members that Run() has yet to examine
-  // The members in `changed_` that first appeared after our member list was synchronized.
+  // The members in `changed_` that count as new to the cluster, because they first appeared after
+  // our member list was synchronized.
   std::set<HostId> unknown_;
   TimePoint look_at_ = TimePoint::Never();
 };

@@ -11,20 +11,25 @@ namespace muster::core {
 
 struct MemberView;
 
-// A lazy index of members by name (Key is std::string_view) or by address (Key is Address). The
-// first searches scan the vector. Later ones use positions sorted by key and id, at four bytes per
-// member, so a node that seldom searches needs no memory. A hash table would not do, because other
-// hosts choose the keys and many can be equal. Pass the same vector to all calls. The class is not
-// thread-safe.
+// A lazily built index for finding members by name (Key is std::string_view) or by address (Key is
+// Address). The first searches scan the member vector, so a node that seldom searches needs no
+// extra memory. Later searches are binary searches over vector positions sorted by key and id,
+// which take four bytes per member. A hash table could degrade to linear time, because other hosts
+// choose the keys and many keys can be equal.
+//
+// The caller must pass the same vector to all calls, and report changes to the vector with Erase()
+// and Insert(). The class is not thread-safe.
 template <typename Key>
 class MemberOrder {
  public:
   // The index is built after this many linear scans, which cost about as much as sorting.
   static constexpr uint32_t kWalksMax = 16;
-  // The index is also built at this size, because sorting a larger vector would stall the node.
+  // When the number of members reaches this value, the index is built even if there was no search,
+  // because sorting a larger vector later would stall the node.
   static constexpr size_t kUnsortedMax = 16'384;
 
-  // Returns the positions of all members with this key, including tombstones, in ascending order.
+  // Returns the positions in `members` of all members with this key, including failed and left
+  // members, in ascending order.
   std::vector<uint32_t> Find(const Key& key, const std::vector<MemberView>& members);
   // Returns the position of the live member with this key and the lowest id, or -1 if there is
   // none.
@@ -43,7 +48,8 @@ class MemberOrder {
  private:
   Key KeyOf(const MemberView& member);
   bool IsBefore(const MemberView& a, const MemberView& b);
-  // Counts a search, and builds the index when it is due. Returns false if this search must scan.
+  // Counts a search, and builds the index after kWalksMax searches. Returns false if there is no
+  // index yet, in which case the caller must scan `members`.
   bool Prepare(const std::vector<MemberView>& members);
   std::vector<uint32_t>::iterator Begin(const Key& key, const std::vector<MemberView>& members);
   std::vector<uint32_t>::iterator PlaceOf(size_t position, const std::vector<MemberView>& members);

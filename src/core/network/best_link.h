@@ -9,14 +9,16 @@
 
 namespace muster::core {
 
-// Determines whether this host has a good link to any member, and whether it is unstable
-// (README.md, "A good link"). Lost probes prove nothing, because their targets may be dead. So
-// after losses, it sends a series of pings to a member that has just responded. The owner must
-// report responses and outages, and call Run() at next().
+// Determines whether this host has a reliable link to at least one member, and whether its own
+// network is unstable (README.md, "A good link"). Lost probes alone do not show a local fault,
+// because their targets may be down. After losses, this class therefore tests a link with a series
+// of pings to a member that has just responded. The owner must report responses and outages, and
+// call Run() at the time that next() returns.
 class BestLink : public Part {
  public:
-  // An outage counts as flapping if it begins this soon after the previous one. That covers a fault
-  // that is 20 s on and 20 s off, at any failure detection timeout up to 20 s.
+  // An outage of this host's network counts as flapping if it begins this soon after the previous
+  // outage ended. The value is long enough to detect a network that alternates between 20 s down
+  // and 20 s up, with any failure detection timeout up to 20 s.
   static constexpr Duration kRelapseWithin = Duration::Seconds(90);
 
   BestLink(Turn* turn, const View& view, Probes* probes)
@@ -25,10 +27,12 @@ class BestLink : public Part {
   // Returns since when this host has had a reliable link to some peer, or Never() if it has none.
   TimePoint good_since() const { return good_since_; }
   bool is_lossy() const { return good_since_.is_never() && broken_rows_ >= kBrokenRows; }
-  // Returns whether this host's network is unstable. This stays true for one failure detection
-  // timeout after recovery, because failure declarations lag by that long.
+  // Returns whether this host's network is unstable, because of packet loss or repeated outages.
+  // The result stays true for one failure detection timeout after recovery, because peers can take
+  // that long to declare this host failed.
   bool IsSick() const;
-  // Returns whether an outage that began at this time would count as flapping.
+  // Returns whether a local outage that started at `began` would count as flapping, because the
+  // previous outage has not ended, or ended less than kRelapseWithin earlier.
   bool IsRelapse(TimePoint began) const;
   // Returns the peer being pinged if it has responded kGoodAnswers times in a row, or else null.
   const MemberView* good_peer() const {
@@ -38,13 +42,15 @@ class BestLink : public Part {
   // Returns how long this host may go without a reliable link before that counts as a fault.
   Duration patience() const;
 
-  // Enables link testing for a while. Call it when probes are being lost.
+  // Call this when probes are being lost. For the next few probe periods, a response from a peer
+  // then starts a series of pings that tests the link to that peer.
   void Doubt();
   // Records a response that came directly from `peer`, which may start a test of that link.
   void OnEcho(const HostId& peer, bool is_over_tcp);
   // Records the result of a probe that this class has sent.
   void OnResult(const Flight& flight, bool is_answered);
-  // Records that no response has arrived since `began`, or that the process was stalled.
+  // Records a local outage that started at `began`: no peer has responded since then or, if
+  // `is_stall` is true, this process was not running.
   void OnOutage(TimePoint began, bool is_stall);
   bool is_out() const { return is_out_; }
 
@@ -55,8 +61,8 @@ class BestLink : public Part {
   // A link counts as good after this many consecutive ping responses, which a host with 70% packet
   // loss rarely achieves.
   static constexpr int kGoodAnswers = 6;
-  // This many failed ping series indicate packet loss. Fewer can also result from crashed peers or
-  // the start of a partition.
+  // This host is considered to lose packets once this many link tests (series of pings) have ended
+  // with an unanswered ping. Fewer failures can also be caused by crashed peers or a new partition.
   static constexpr int kBrokenRows = 3;
 
   bool is_testing() const { return !ping_at_.is_never(); }
@@ -68,7 +74,7 @@ class BestLink : public Part {
 
   const View& view_;
   Probes& probes_;
-  // The current series of pings.
+  // The next five fields describe the current link test, which is a series of pings to `peer_`.
   HostId peer_;
   bool uses_tcp_ = false;
   TimePoint row_began_;
@@ -76,13 +82,15 @@ class BestLink : public Part {
   TimePoint ping_at_ = TimePoint::Never();
 
   TimePoint doubt_until_;
-  TimePoint sure_at_;  // when a link last proved good, or testing began
-  // The next three fields describe the ping series that have failed since `sure_at_`. Changes of
-  // peer are counted because the losses on a single link may be the peer's fault.
+  TimePoint sure_at_;  // when a link last passed a test, or when link testing began
+  // The number of link tests (series of pings) that have failed since `sure_at_`, up to
+  // kBrokenRows.
   int broken_rows_ = 0;
-  // The target of the last failed ping series. The first failure is not recorded here, because the
-  // start of a partition also causes one.
+  // The peer of the last failed link test. The first failure since `sure_at_` is not recorded here,
+  // because the start of a partition also makes one test fail.
   HostId broken_peer_;
+  // How often consecutive failed link tests had different peers. Losses on one link may be the
+  // peer's fault, but losses on several links indicate a local fault.
   int changes_of_peer_ = 0;
   TimePoint good_since_ = turn_.now;
   bool has_had_spell_ = false;

@@ -19,15 +19,16 @@ namespace muster::core {
 
 // Assesses the local host's connectivity, so that other components do not blame peers for a local
 // fault. It sends its own probes when the evidence is unclear. Callers must report every incoming
-// message and probe result, and call Run() at next().
+// message and probe result, and call Run() at the time that next() returns.
 class OwnNetwork : public Part {
  public:
   // The worst local health score (S = 8 in section IV.A of the Lifeguard paper). 0 is healthy.
   static constexpr int kHealthMax = 8;
-  // At this local health score or above, a member may mistake its own packet loss for that of
-  // others.
+  // A member whose local health score (0 is healthy) is at least this high may be losing packets
+  // itself. It is therefore avoided for indirect probes, and does not report peers as lossy.
   static constexpr int kUnwell = 4;
-  // Two successful probes show that the local network works if they were sent this far apart.
+  // Two successful probes count as evidence that the local network works only if they were sent at
+  // least this far apart.
   static constexpr Duration kTripsApart = Duration::Millis(500);
 
   OwnNetwork(Turn* turn, View* view, Probes* probes);
@@ -53,22 +54,26 @@ class OwnNetwork : public Part {
   // Returns whether this host is unstable: it loses packets, or has had two outages in close
   // succession. Only an unstable host may be put on probation (flap damping).
   bool IsSick() const { return best_.IsSick(); }
-  // Returns whether this host is known to be stable, although peers have put it on probation (flap
-  // damping) for `reason`. If stability is uncertain, probes the member `heard` and returns false.
+  // Call this when peers have put this host on probation (flap damping) for `reason`. Returns true
+  // if there is evidence that our network is stable. Otherwise returns false, and probes `heard`, a
+  // member from which a message has just arrived, to obtain that evidence.
   bool ConfirmWell(wire::Reason reason, const HostId& heard);
   // Returns since when this host has had a reliable link to some peer, or Never() if it has none.
   TimePoint good_since() const { return best_.good_since(); }
-  // Returns whether two round trips after `since`, one of them recent, show that our network works.
-  // A failure declaration needs this evidence to be confirmed.
+  // Returns whether our own network has demonstrably worked after `since`: two probes sent at least
+  // kTripsApart apart have succeeded, and the last response is recent. This guards against
+  // declaring a peer failed during a local outage.
   bool HasWorkedSince(TimePoint since) const;
   // Returns whether an unanswered probe must not count against its target (is "void"), because this
   // host was running late or may be isolated.
   bool IsVoid(const Flight& flight) const;
-  // Returns whether probing through relays and TCP is not worth trying, because this host may be
-  // isolated and has received no response since it last discarded a probe (see IsVoid()).
+  // Returns whether it is useless to retry a probe through other members or over TCP. That is the
+  // case if this host may be isolated: no peer at all responded during an earlier probe, and none
+  // has responded since.
   bool IsPointless() const { return void_at_answers_ == answers_ && MayBeCutOff(); }
-  // Returns a member with a tested link, or null. It is the preferred relay while many probes are
-  // lost, because random relays may all be dead.
+  // Returns a member that has just responded to several pings in a row, or null. While many probes
+  // are lost, it is the preferred relay for indirect probes, because randomly chosen members may
+  // all be down.
   const MemberView* good_peer() const { return best_.good_peer(); }
 
   // ---- Incoming messages ----
@@ -78,9 +83,11 @@ class OwnNetwork : public Part {
   void SetAwaiting(bool is_awaiting) { hearing_.SetAwaiting(is_awaiting); }
 
   // ---- Our probes ----
-  // Call this before the probe is sent.
+  // Call this before sending the probe `flight` to `target`, so that IsVoid() can later tell
+  // whether any peer responded while the probe was outstanding.
   void OnProbe(const MemberView& target, Flight* flight);
-  // Records a response from `peer`, which is the target or a relay of a probe.
+  // Records a response to one of our probes. `peer` is the probed member, or a member that we asked
+  // to probe on our behalf.
   void OnEcho(const HostId& peer, bool is_over_tcp);
   void OnAnswer(const Flight& flight, AnswerPath path);
   // Call this when a member responds to a ping that we sent on behalf of another member.
@@ -91,8 +98,9 @@ class OwnNetwork : public Part {
   void OnVoid(const Flight& flight);
   // Call this when many recent probes were lost.
   void OnLosses() { best_.Doubt(); }
-  // Adds to the local health score. Late probes, unresponsive relays, refutations and local delays
-  // raise it, and each successful probe lowers it by one.
+  // Adds `count` to the local health score, where higher is worse. Late probes, unresponsive
+  // relays, refuted suspicions about this member and local delays raise the score. Each successful
+  // probe lowers it by one.
   void AddDoubts(int count);
   // Returns Lifeguard's local health score, from 0 (healthy) to kHealthMax.
   int health() const { return view_.table().self().health; }
@@ -100,7 +108,8 @@ class OwnNetwork : public Part {
   // ---- Notifications from the node ----
   void OnStall(Duration stall);
   void OnChange(const Change& change);
-  // Call this when members were added or removed without a membership update.
+  // Call this when the member table has changed without a call to OnChange(), for example because
+  // the entry of a failed member has expired.
   void OnTable() { hearing_.OnChange(); }
   void Forget(const HostId& id) { hearing_.Forget(id); }
 
@@ -120,11 +129,12 @@ class OwnNetwork : public Part {
   Hearing hearing_;
   BestLink best_;
   Links links_;
-  uint64_t answers_ = 0;  // counts responses and refused connections
-  // The value of `answers_` when a probe was last discarded because no peer responded at all.
+  uint64_t answers_ = 0;  // counts signs that our network works: responses and refused connections
+  // The value of `answers_` when a probe result was last ignored because no peer at all responded
+  // during that probe. While it equals `answers_`, there has been no response since.
   uint64_t void_at_answers_ = UINT64_MAX;
-  // The sorted start times of recent round trips. Only the first can be kTripsApart or more before
-  // the last.
+  // The send times of recent successful probes, in ascending order, for HasWorkedSince(). Of the
+  // times that are at least kTripsApart before the newest, only the latest is kept.
   std::vector<TimePoint> trips_;
   TimePoint last_trip_done_;
 };

@@ -8,12 +8,14 @@
 
 namespace muster::core {
 
-// Tracks whether peers can reach this member. While no probe arrives, its new incarnations are
-// withheld, because they would refute a correct suspicion (README.md, "Reach"). The node must call
-// BeginCall() before it processes each input.
+// Tracks whether peers can reach this member. A member that can send but not receive could
+// otherwise stay listed as alive, because peers take each higher incarnation number as proof of
+// life. While no probes arrive, this class therefore keeps the member from announcing a new
+// incarnation number (README.md, "Reach"). The node must call BeginCall() before it processes each
+// input.
 class Reach : public Part {
  public:
-  // The member counts as unreachable after this many periods without an incoming probe.
+  // This member considers itself unreachable after this many probe periods without being probed.
   static constexpr int64_t kPeriods = 2;
 
   Reach(Turn* turn, View* view, Gossip* gossip)
@@ -22,12 +24,13 @@ class Reach : public Part {
   void BeginCall();
   // Call this when a probe has arrived, or a peer has accepted our join.
   void OnReached();
-  // Records that a peer rejected our join because it could not reach our advertised address. It saw
-  // our connection come from `seen_as`.
+  // Records that a peer rejected our join because it could not reach our advertised address.
+  // `seen_as` is the source address of our connection, as that peer saw it.
   void OnRefusal(const Address& seen_as);
-  // Returns whether to send a join request to the peer whose message just arrived, so that the peer
-  // tests our address. Requests are rate-limited. `is_misheld` means that the peer's record of this
-  // member is wrong.
+  // Returns whether this member, while unreachable, should send a join request to the peer whose
+  // message just arrived, which makes that peer test our address. Returns true at most once per
+  // probe period. Pass `is_misheld` if the peer's record of this member is wrong; the request then
+  // does not wait until we have been unreachable for the failure detection timeout.
   bool TakeKnock(bool is_misheld);
 
   bool is_reached() const { return view_.withheld_at() == nullptr; }
