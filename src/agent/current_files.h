@@ -16,22 +16,28 @@ namespace muster::agent {
 struct CurrentFiles {
   absl::StatusOr<api::HttpAccess> access;
   size_t access_hash = 0;
-  absl::StatusOr<Settings> settings;  // set only if the agent has a config file
-  Config config;                      // set only if `settings` is valid
+  // The validated settings from the config file. The status is never OK if the agent has no config
+  // file.
+  absl::StatusOr<Settings> settings;
+  // The parsed config file. It is set only if `settings` is OK.
+  Config config;
   std::vector<std::string> warnings;
   bool has_new_config = false;  // the agent has no config file, but a restart would find one
-  absl::Status datastore;       // whether the datastore-file is usable
+  // The result of reading the datastore URL from the file that `datastore-file` names.
+  absl::Status datastore;
   bool datastore_needs_restart = false;
 };
 
-// Reads the files again. `datastore` is the one that the agent started with. Blocks on disk I/O.
+// Rereads the config, token, certificate and datastore URL files. `running` holds the settings in
+// use, and `datastore` is the URL that the agent started with. Blocks on disk I/O.
 CurrentFiles ReadCurrentFiles(const Config& config, const Settings& running,
                               const store::DatastoreUrl& datastore);
 
 // Hashes the token and certificate files, to detect changes. Blocks on disk I/O.
 size_t HashAccessFiles(const HttpSettings& http);
 
-// The names of the changed settings that a reload would apply.
+// Returns the names of the settings that differ between `applied` and `wanted`, and that `muster
+// reload` can apply without a restart.
 std::vector<std::string> ReloadableDifferences(const Config& applied, const Config& wanted);
 
 }  // namespace muster::agent

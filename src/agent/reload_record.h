@@ -11,12 +11,14 @@
 
 namespace muster::agent {
 
-// The results of the last reload and of a rejected restart, for `muster doctor` and the metrics. A
-// successful restart begins with a new record.
+// Remembers the results of the last configuration reload and of the last rejected restart, so that
+// `muster doctor` and the metrics can report them. The agent must record each attempt here. The
+// results are only in memory, so a successful restart clears them.
 class ReloadRecord {
  public:
-  // Records the result of reloading the config file, tokens, certificate and datastore-file. The
-  // key file has its own check.
+  // Records the result of reloading the config, token, certificate and datastore URL files. Errors
+  // in the encryption key file are not included, because `muster doctor` checks that file
+  // separately.
   void NoteReload(const absl::Status& result);
   // Records the settings that need a restart. Call it before NoteReload(), and only if the config
   // file was valid.
@@ -31,9 +33,11 @@ class ReloadRecord {
   struct Present {
     Error reload;   // why a reload would fail now
     Error restart;  // why a restart would fail; checked only after a rejected restart
-    Error secrets;  // why the key file or the datastore-file is unusable
+    // Why the encryption key file or the datastore URL file is unusable.
+    Error secrets;
     std::vector<std::string> needs_reload;
-    std::optional<std::vector<std::string>> needs_restart;  // nullopt if unknown
+    // The names of the changed settings that require a restart, or nullopt if they are unknown.
+    std::optional<std::vector<std::string>> needs_restart;
   };
   // Returns the `config` check of `muster doctor`, or nullopt if there is nothing to report. An
   // earlier failure whose cause has been fixed is reported as a note.

@@ -7,8 +7,9 @@
 #include "src/agent/start/settings.h"
 
 // Before a restart, the running agent checks that the files and sockets in the new settings can be
-// opened. The trial run of the new binary cannot check this, because it does not know which files
-// and sockets it will inherit.
+// opened. The agent also runs the new binary once to validate the configuration, but that process
+// cannot make these checks, because it does not know which open files and sockets the restart will
+// pass on.
 
 namespace muster::agent {
 
@@ -19,7 +20,8 @@ struct PathsInUse {
   std::string socket_group;
 };
 
-// Checks a changed data directory, API socket or socket group. Writes nothing. Waits for the disk.
+// Checks that the data directory, API socket path and socket group in `wanted` are usable, if they
+// differ from `running`. Writes nothing. Blocks on disk I/O.
 absl::Status CheckNewPaths(const Settings& wanted, const PathsInUse& running);
 
 // Fails if the next start would have no encryption key, unless `wanted` turns encryption off

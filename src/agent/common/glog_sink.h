@@ -6,7 +6,8 @@
 
 namespace muster::agent {
 
-// Forwards log lines to glog on behalf of the lower layers, which must not depend on it.
+// Forwards the log lines of src/runtime and src/member to glog. Those layers are also part of the
+// embeddable library, so they must not depend on glog. Call Install() at startup.
 class GlogSink : public runtime::LogSink {
  public:
   // Makes a GlogSink the log sink of the whole process.

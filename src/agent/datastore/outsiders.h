@@ -10,19 +10,22 @@
 
 namespace muster::agent {
 
-// Tracks unjoined hosts: those that have a fresh datastore record but are not members. The
-// self-checks use them to detect that this agent is separated from its cluster. A record is fresh
-// until its host has missed two refreshes.
+// Tracks the hosts that have a fresh record in the discovery datastore but are missing from this
+// agent's member list. Their existence tells the self-checks that this agent is separated from its
+// cluster. A record is fresh until its host has missed two refreshes.
+//
+// The caller must pass each datastore scan to TakeScan(), and call DropMembers() when the member
+// list changes.
 class Outsiders {
  public:
   // `node` must outlive this object.
   explicit Outsiders(const core::Node* node) : node_(*node) {}
 
   void TakeScan(TimePoint now, const store::PresenceScan& scan);
-  // Removes the hosts that have become members since the last scan.
+  // Stops tracking the hosts that have become cluster members since the last TakeScan().
   void DropMembers();
-  // Summarizes the datastore records of non-members that have not expired at `now`. Sets only the
-  // datastore fields of the result.
+  // Counts the non-members whose datastore records are still fresh at `now`. The caller must fill
+  // in the result's fields about datastore errors and failed joins.
   standing::Sightings At(TimePoint now) const;
 
  private:

@@ -16,7 +16,8 @@
 
 namespace muster::agent {
 
-// The agent's settings and names, which DnsDoctor checks.
+// The input of DnsDoctor::Examine(): the agent's DNS settings, its own name and address, and the
+// names that DNS cannot represent correctly.
 struct DnsCheckInput {
   dns::Settings settings;
   std::string own_name;
@@ -27,14 +28,16 @@ struct DnsCheckInput {
   std::vector<std::string> merged = {};
 };
 
-// Runs the DNS checks of `muster doctor`: whether the agent responds (`dns`), whether the system's
-// resolver forwards to it (`resolver`), and whether all names are valid in DNS (`names`).
+// Runs the DNS checks of `muster doctor`: whether the agent responds to DNS queries (`dns`),
+// whether the system's resolver forwards queries to the agent (`resolver`), and whether all service
+// and member names are valid in DNS (`names`). Use it only on the event loop's thread.
 class DnsDoctor {
  public:
-  // The doctor's access to the operating system, which tests replace.
+  // DnsDoctor's dependencies on the operating system, which tests replace with fakes.
   struct Host {
     std::string root = {};  // a prefix for the paths of the resolver configuration files
-    // `look_up` works like runtime::Resolver::Resolve(). If it is null, getaddrinfo() is used.
+    // `look_up` resolves a host name and passes the addresses, or an error, to this callback. If
+    // `look_up` is null, getaddrinfo() is used.
     using Resolved = std::function<void(const std::vector<Address>&, const Error& error)>;
     std::function<void(const std::string& name, const Resolved& done)> look_up = nullptr;
     uint64_t patience_ms = 3000;
@@ -44,9 +47,11 @@ class DnsDoctor {
   DnsDoctor(uv_loop_t* loop, Host host);
   ~DnsDoctor();
 
-  // Runs the checks. If they are already running, `done` receives the result of that run.
+  // Starts the DNS checks, and passes their results to `done`. If checks are already in progress,
+  // `patient` is ignored and `done` receives the results of those checks.
   void Examine(DnsCheckInput patient, api::Dns::Examined done);
-  // Cancels all callbacks. The loop must run one more iteration to release the handles.
+  // Aborts the DNS checks without calling their callbacks. The event loop must run one more
+  // iteration to free the libuv handles.
   void Close();
 
  private:

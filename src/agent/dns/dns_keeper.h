@@ -21,11 +21,15 @@
 
 namespace muster::agent {
 
-// The agent's DNS service. It owns the server, and keeps its NameTable up to date without waking an
-// idle loop. After its destruction, the loop must run one more iteration to release the handles.
+// The agent's DNS service. It owns the DNS server, and copies changes of members and services into
+// the NameTable from which the server responds. The updates need no timer, so they never wake an
+// idle agent.
+//
+// The owner must call Start(), and then OnEvent() for each membership event. After destruction, the
+// event loop must run one more iteration to free the libuv handles.
 class DnsKeeper : public api::Dns {
  public:
-  // These objects must outlive the DnsKeeper.
+  // The objects that provide the member and service data. They must outlive the DnsKeeper.
   struct Sources {
     const runtime::Driver* driver = nullptr;
     const api::Backend* backend = nullptr;
@@ -37,7 +41,8 @@ class DnsKeeper : public api::Dns {
   // Fills the name table and starts serving DNS. `taken_over` holds any sockets that were inherited
   // in a restart.
   absl::Status Start(dns::Server::Sockets taken_over);
-  // Call this for every event of the driver.
+  // Updates the DNS entry of the member that `event` is about. Call it for every event that the
+  // runtime::Driver emits.
   void OnEvent(const core::Event& event);
   void Close();
 
@@ -50,11 +55,13 @@ class DnsKeeper : public api::Dns {
   void Examine(Examined done) override;
 
  private:
-  // Polls for changes that produce no event. It runs in every loop iteration, so it must be cheap.
+  // Polls for changes that OnEvent() does not receive, such as the service list becoming
+  // synchronized. It runs in every event loop iteration, so it must be cheap.
   void Refresh();
   void UpdateListFreshness(bool has_changed);
-  // Updates a member's entry. Returns false, and changes nothing, if the node knows the member but
-  // does not list it yet, as after a restart.
+  // Copies a member's current state into the name table. Returns false, and changes nothing, if the
+  // member is known but not yet visible in the member list, which happens after this agent
+  // restarts.
   bool Update(const HostId& id);
   void UpdateAll();
 
@@ -64,15 +71,19 @@ class DnsKeeper : public api::Dns {
   dns::Server server_;
   DnsDoctor doctor_;
   runtime::Handle<uv_prepare_t> each_turn_;
-  std::vector<HostId> awaited_;  // members from before the restart that are not listed yet
-  uint64_t version_ = 0;         // the version of the member list at the last refresh
-  uint64_t reviewed_ms_ = 0;     // the loop time of the last check of `awaited_`
+  // The members that were known before this agent restarted, and are not yet visible in its member
+  // list.
+  std::vector<HostId> awaited_;
+  uint64_t version_ = 0;  // the version of the member list at the last refresh
+  // The event loop time at which Refresh() last retried Update() for the members in `awaited_`.
+  uint64_t reviewed_ms_ = 0;
   bool is_complete_ = false;
   bool is_doubtful_ = false;
 };
 
-// Checks that this process could listen at the `wanted` address. A restart calls this first,
-// because the new binary would exit otherwise. `running` is unset if DNS is off.
+// Checks that this process could serve DNS at `wanted.address`. The agent calls this before a
+// restart, because the new binary would exit if it could not bind that address. `running` is the
+// DNS address in use, which is unset if DNS is off.
 absl::Status TryDnsAddress(uv_loop_t* loop, const dns::Settings& wanted, const Address& running);
 
 }  // namespace muster::agent

@@ -17,33 +17,41 @@
 
 namespace muster::agent {
 
-// An index of services and members by lower-case name. It is updated incrementally, so that a DNS
-// query reads only the instances of one name and allocates nothing. It does no I/O: the caller must
-// report every change, and then call Settle(). README.md has the rules.
+// The data from which the DNS server responds: an index of services and members by lower-case name.
+// It is updated incrementally, so that a DNS query reads only the instances of one name and
+// allocates nothing. It does no I/O: the caller must report every change of a member or service,
+// and then call Settle(). README.md describes which instances a response contains.
 class NameTable : public dns::Names {
  public:
   // The freshness of the agent's member and service lists.
   struct Standing {
-    bool is_complete = false;  // the service list is synchronized
-    std::string warning = {};  // why the lists may be stale; empty if they are current
+    // True once the agent has synchronized its service list with the cluster.
+    bool is_complete = false;
+    // Why the member and service lists may be stale, or empty if they are current.
+    std::string warning = {};
   };
   // A member's status. kAwaited means that it has not responded since this agent restarted.
   enum class Presence : uint8_t { kLive, kFailed, kAwaited };
 
-  // If `was_member` is true, the instances saved before the restart are served until the lists are
-  // synchronized.
+  // Pass true for `was_member` if the agent has restarted with a saved member list. The table then
+  // serves the saved service instances without waiting for the initial synchronization.
   explicit NameTable(bool was_member) : has_list_(was_member) {}
 
   void SetMember(const HostId& id, const std::string& name, const Address& address,
                  Presence presence, std::string_view zone);
   void RemoveMember(const HostId& id);
-  // Sets this host's address and zone, which `near` queries depend on.
+  // Sets this host's address and zone, for `near` queries, which prefer service instances in the
+  // local zone.
   void SetSelf(const Address& address, std::string_view zone);
-  // Applies a change of one member's services. Both sets must be sorted.
+  // Replaces one member's service instances `before` with `after`. Each list must be sorted by
+  // ServiceInstance::IsBefore().
   void ChangeServices(const api::ServiceSet& before, const api::ServiceSet& after);
+  // Adds (`is_listed`) or removes a fallback: a service instance that still accepts connections
+  // although its member is unreachable.
   void SetKept(const api::KeptServer& kept, bool is_listed);
-  // Ends a batch of changes. If the member and service lists are current, it also stops serving the
-  // instances that have disappeared.
+  // Ends a batch of changes. Service instances that went down or were removed remain available as a
+  // last resort while the agent's lists may be stale; this call discards them if the lists are
+  // current.
   void Settle();
   void SetListFreshness(Standing standing) { standing_ = std::move(standing); }
 
@@ -53,40 +61,49 @@ class NameTable : public dns::Names {
   size_t failed_members() const { return failed_; }
   // Returns the sorted names that are invalid in DNS, such as "service a..b" or "member x".
   std::vector<std::string> InvalidDnsNames(std::string_view domain) const;
-  // Returns the sorted groups that share one DNS name, such as "services Web and web".
+  // Describes each group of services or members that share one DNS name, such as "services Web and
+  // web". The result is sorted.
   std::vector<std::string> CollidingDnsNames() const;
 
  private:
   struct Host {
-    std::string name;  // in lower case
-    std::string mark;  // the host ID prefix in a name such as "name~1a2b"
+    // The member's name in lower case.
+    std::string name;
+    // The start of the host ID, which distinguishes members of equal name, as in "web~1a2b".
+    std::string mark;
     Address address;
     std::string zone;
     Presence presence = Presence::kLive;
-    bool is_answered = false;   // a query for the name without the '~' suffix returns this member
-    bool is_sole = false;       // no other member is returned for the name without '~'
+    // True if a DNS query for `name` returns this member. A live member hides members of equal name
+    // that are not live.
+    bool is_answered = false;
+    // True if a DNS query for `name` returns this member and no other.
+    bool is_sole = false;
     std::string spelling = {};  // the name in its original case
   };
-  // A DNS response contains only the service instances of the highest rank. Instances that
-  // disappeared while the member or service list was possibly stale rank between kUnusable and
-  // kDraining, the most recent highest. An odd rank means that the instance is up or has `is_kept`
-  // set, or that this was so when it disappeared.
+  // Values of Server::rank, the priority of a service instance. A DNS response contains only the
+  // instances with the highest rank. An instance that stops being usable while the agent's lists
+  // may be stale gets a rank between kUnusable and kDraining; the later that happens, the higher
+  // the rank. That rank is odd if the previous rank was kUp, and even if it was kDraining.
   static constexpr uint64_t kUnusable = 0;
   static constexpr uint64_t kDraining = UINT64_MAX - 1;
   static constexpr uint64_t kUp = UINT64_MAX;
   struct Server {
-    std::vector<std::string> tag_values;  // in lower case
-    std::vector<std::string> plain_tags;  // the keys that have no value, in lower case
-    Address address;                      // the last known address of the instance's host
-    std::string zone;                     // the last known zone of the instance's host
+    // The values of the instance's tags, in lower case.
+    std::vector<std::string> tag_values;
+    // The keys of the instance's tags that have no value, in lower case.
+    std::vector<std::string> plain_tags;
+    Address address;   // the last known address of the instance's host
+    std::string zone;  // the last known zone of the instance's host
     api::ServiceStatus status = api::ServiceStatus::kDown;
     bool is_shown = false;  // `muster services` lists this instance
     bool is_kept = false;
-    uint16_t weight = 0;  // 0 if no weight is set
+    // The instance's load balancing weight, or 0 if none is configured.
+    uint16_t weight = 0;
     uint64_t rank = kUnusable;
   };
-  // Identifies an instance by member, port, the service's own IP, and the name in its original
-  // case.
+  // Identifies a service instance by its member, its port, its IP address (unset if it uses the
+  // member's), and the service name in its original case.
   using Key = std::tuple<HostId, uint16_t, Address, std::string>;
   using Servers = std::map<Key, Server>;
   struct Candidate {
@@ -113,12 +130,13 @@ class NameTable : public dns::Names {
   void ResolveDuplicateNames(const std::string& name);
   void MakeRoom(size_t instances);
   Candidate CandidateOf(const Key& key, const Server& server) const;
-  // Fills `candidates_` with the highest-ranked instances that have `tag`, or any tags if it is
-  // empty.
+  // Fills `candidates_` with the instances in `servers` that have `tag`, keeping only those with
+  // the highest Server::rank. An empty `tag` matches every instance.
   void Gather(const Servers& servers, std::string_view tag);
   void DropFarCandidates(dns::Reach reach);
   bool HasTagBelow(const Servers& servers, std::string_view tag) const;
-  // Builds the result from `found_`. A non-empty `doubt` marks it as stale and gives the reason.
+  // Builds a query result from the instances in `found_`. `doubt` is the reason why those instances
+  // may be stale, or empty if the caller knows of none.
   Found Conclude(std::string_view doubt) const;
   bool is_sure() const { return standing_.is_complete && standing_.warning.empty(); }
   uint64_t lowest_rank() const { return is_sure() ? kDraining : kUnusable + 1; }
@@ -134,7 +152,9 @@ class NameTable : public dns::Names {
   Standing standing_;
   uint64_t group_ = 1;  // numbers the batches of changes; Settle() increments it
   size_t failed_ = 0;
-  bool has_list_;  // a service list has been synchronized, now or before the restart
+  // True if the service list has been synchronized at least once, or if the agent restarted with a
+  // saved member list.
+  bool has_list_;
 };
 
 }  // namespace muster::agent

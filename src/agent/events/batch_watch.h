@@ -15,17 +15,22 @@
 
 namespace muster::agent {
 
-// Tracks which backlog entries are stored, and limits how long the others wait for the disk. A
-// journal batch can be stuck behind an fsync. After a quarter of the timeout, its entries and all
-// later ones are therefore copied to the pending file, which counts as stored. If neither write
-// finishes within the timeout, `on_late` is called.
+// Tracks which events have reached the disk, and limits how long the remaining events wait for it.
+// A write to the event journal (a batch) can be stuck behind an fsync. After a quarter of the
+// timeout, all unwritten entries are therefore copied to a second file, events.db-pending, and then
+// count as stored. If neither write finishes within the timeout, Hooks::on_late is called.
+//
+// The caller must pass every queued entry to Add(), and enclose every journal write in BeginBatch()
+// and EndBatch().
 class BatchWatch {
  public:
   // A position in the sequence of journal entries that this process has queued for writing.
   struct Mark {
     Sequence place;
-    Sequence own;       // the sequence of the last local event up to this position
-    size_t events = 0;  // the number of events up to this position
+    // The sequence number of the last event that this host sent, up to the stream position `place`.
+    Sequence own;
+    // The number of events that this process has queued, up to the stream position `place`.
+    size_t events = 0;
   };
   struct Hooks {
     std::function<void(const Mark& mark)> on_stored;
@@ -40,16 +45,18 @@ class BatchWatch {
   void Add(const store::JournalEntry& entry, bool is_own);
   void Check();
 
-  // Records the start of a journal write, and returns the mark to pass to EndBatch(). Set
-  // `may_copy` to false while the journal is failing, because the next start might not find entries
-  // that were copied to the pending file.
+  // Records the start of a journal write, and returns the position of its last entry, which the
+  // caller must pass to EndBatch(). `may_copy` allows entries to be copied to events.db-pending if
+  // the write is slow. Pass false while journal writes are failing, because the next start uses
+  // that file only if it continues the journal without a gap.
   Mark BeginBatch(const store::PendingFile::Link& link, bool may_copy);
-  // Suspends copying while the journal and the pending file are moved to an archive. Returns the
-  // mark to pass to EndMove().
+  // Suspends writes to events.db-pending while that file and the journal are moved to an archive.
+  // Returns the position of the last queued entry, which the caller must pass to EndMove().
   Mark BeginMove();
   void EndBatch(const Mark& mark, bool is_written);
   void EndMove(const Mark& mark, bool is_written);
-  // If the pending file is being written, returns true and runs `then` after that write.
+  // If events.db-pending is being written, returns true and runs `then` after that write.
+  // Otherwise, returns false and never runs `then`.
   bool AwaitCopy(std::function<void()> then);
   void Close();
 
@@ -64,11 +71,15 @@ class BatchWatch {
   const Hooks hooks_;
   PendingWriter pending_;
   runtime::Timer slow_timer_;
-  runtime::Timer late_timer_;      // active while entries wait for a write that is in progress
-  store::PendingFile::Link link_;  // ties the pending file to the journal write in progress
+  // Calls Hooks::on_late if queued entries have not reached the disk within `timeout_ms_`.
+  runtime::Timer late_timer_;
+  // The IDs of the previous and the current journal write. They are saved in events.db-pending, so
+  // that the next start can tell whether that file continues the journal.
+  store::PendingFile::Link link_;
   Mark added_;
   Mark stored_;
-  bool copies_ = false;  // the journal write is slow, so entries are copied to the pending file
+  // True while a journal write is so slow that entries are also copied to events.db-pending.
+  bool copies_ = false;
   bool is_late_ = false;
   bool is_moving_ = false;
 };

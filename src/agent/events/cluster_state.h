@@ -17,11 +17,12 @@
 namespace muster::agent {
 
 std::string RestoreCommand(const std::string& cluster);
-// Adds `id` to one of the sorted lists of PendingChange, unless it is already there.
+// Inserts `id`, in hexadecimal, into the sorted list `ids`, unless the list already contains it.
 void InsertSorted(const HostId& id, std::vector<std::string>* ids);
 
-// Records which cluster the journal belongs to. At startup, it completes any change of the cluster
-// name that needs no information from other members. ClusterBinding handles the other changes.
+// Records on disk which cluster the event journal belongs to, so that a change of the cluster name
+// survives a restart. At startup, it completes the change if that needs no information from other
+// members; otherwise, ClusterBinding does. The Member must outlive this object.
 class ClusterState {
  public:
   // Performs any restore or archiving that was requested before the restart. Construct this object
@@ -29,7 +30,8 @@ class ClusterState {
   ClusterState(member::Member* member, const FormerPeers& former_peers,
                const store::JournalLimits& limits);
 
-  // Returns a message for users about what the constructor did to the journal, or an empty string.
+  // Returns a message for the operator if the constructor archived or restored the event journal,
+  // or failed to do so. Otherwise, returns an empty string.
   const std::string& news() const { return news_; }
   bool is_restored_by_order() const { return is_restore_ordered_ && note_.restore.empty(); }
   // Returns whether a `muster restart --cluster-data` choice for the current cluster name has yet
@@ -37,16 +39,18 @@ class ClusterState {
   bool has_choice() const { return note_.choice.cluster == cluster_; }
   const store::JournalShelf& shelf() const { return shelf_; }
 
-  // Completes a change of the cluster name if the journal has no data that could leak into another
-  // cluster. Returns whether it may hold retained values from before the change. Blocks on disk
-  // I/O.
+  // Completes a change of the cluster name if the event journal, whose contents are in `start`, has
+  // no data that could leak into another cluster. `lacks_past` means that the journal was
+  // unreadable. Returns whether the journal may hold retained values from before the change. Blocks
+  // on disk I/O.
   bool Classify(const core::events::Start& start, bool lacks_past);
   void WithholdLocalEvents(core::events::Start* start) const;
   // Returns whether this host sent `event` under the current cluster name.
   bool IsOfPresentName(const UserEvent& event) const;
 
-  // Changes through note(), last(), NoteOutcome() and Settle() stay in memory until
-  // SavePendingChange() or SaveLast() is called.
+  // note() and last() return the contents of cluster.json and last-change.json. Modifications,
+  // including those by NoteOutcome() and Settle(), stay in memory until the caller saves the
+  // respective file with SaveNote() or SaveLast().
   PendingChange& note() { return note_; }
   LastChange& last() { return last_; }
   void NoteOutcome(bool is_archived);
@@ -55,7 +59,8 @@ class ClusterState {
   void SavePendingChange() const { note_file_.Save(PendingChangeJson()); }
   void SaveLast() const { last_file_.Save(LastText()); }
 
-  // Makes the next start restore the archived journal of `cluster`. An empty name cancels that.
+  // Requests that the agent restore the archived event journal of `cluster` at its next start. An
+  // empty `cluster` cancels an earlier request.
   void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
   void OrderChoice(DataChoice choice, member::FolderWriter::Done done);
   // Marks the archived journal as reviewed, which clears the warning to the operator.
@@ -79,7 +84,8 @@ class ClusterState {
   const ClusterFile last_file_;
   PendingChange note_;
   LastChange last_;
-  bool is_restore_ordered_ = false;  // the operator requested a restore for this start
+  // True if the operator requested this start with `muster restart --restore`.
+  bool is_restore_ordered_ = false;
   std::string news_;
 };
 

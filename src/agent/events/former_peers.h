@@ -12,8 +12,9 @@
 
 namespace muster::agent {
 
-// Remembers the peers under the previous cluster name until the host reaches a member, so that a
-// wrong name is noticed, and can be corrected.
+// Remembers the peers that this host had under its previous cluster name, until it connects to a
+// member. If the name was changed by mistake, the agent can therefore warn the operator, and rejoin
+// those peers once the name is corrected. The Member must outlive this object.
 class FormerPeers {
  public:
   // Construct this between Member::Open() and Member::Bind(). If the host has returned to its
@@ -29,7 +30,9 @@ class FormerPeers {
   bool Forget(const HostId& id);
   // Call this whenever the member list changes.
   void OnChange();
-  // Describes the name change for the self-checks. Sets only `lost_name` or `note`.
+  // Describes the change of the cluster name for the agent's self-checks. The result has
+  // `lost_name` if the `cluster` setting was removed, and at most an informational `note` if it was
+  // edited.
   standing::ClusterChange Describe() const;
 
  private:

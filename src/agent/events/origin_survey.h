@@ -16,25 +16,28 @@
 
 namespace muster::agent {
 
-// Collects the input of ownership::Decide(). It queries each running member for its origin, which
-// is the cluster that its stored data came from, and caches the replies.
+// Collects the input of ownership::Decide() after a change of the cluster name. It queries each
+// running member for its origin, which is the cluster that the member's stored events came from,
+// and caches the replies. The caller must repeat Collect() when replies have arrived.
 class OriginSurvey {
  public:
-  // Both pointers must outlive this object. `on_replies` runs after each round of requests.
+  // `member` and `change` must outlive this object. `on_replies` runs when a round of queries has
+  // finished, or when Poll() finds that the cluster rename is complete.
   OriginSurvey(member::Member* member, const PendingChange* change,
                std::function<void()> on_replies)
       : member_(*member), change_(*change), on_replies_(std::move(on_replies)) {}
 
   member::Origin origin() const;
-  // Returns whether `id` is one of the hosts that identify this host's previous cluster.
+  // Returns whether the host `id` is known to come from the cluster that this host's stored events
+  // belong to.
   bool IsSameOrigin(const HostId& id) const;
   ownership::Contact::Known KnownAs(const HostId& id) const;
   // Returns each running member's reply about which cluster its data came from, or nullopt while
   // requests are outstanding. Queries the members that have not been queried yet.
   std::optional<std::vector<ownership::Contact>> Collect(core::events::Confinement* confinement);
   void Invite(const std::vector<HostId>& members) { Ask(members, true); }
-  // Discards the cached replies of members that may not receive this host's stored data yet, so
-  // that Collect() queries those members again.
+  // Discards the cached replies of the members that are not yet allowed to receive this host's
+  // stored events, so that Collect() queries those members again.
   void ForgetUnaccepted();
   // Queries one member, in round-robin order, for whether the cluster rename is complete.
   void Poll();

@@ -14,8 +14,10 @@
 
 namespace muster::agent {
 
-// Copies the backlog to the store::PendingFile while a batch of the journal is delayed. It has its
-// own thread, which never calls fsync, and which starts with the first write.
+// Copies unwritten events to events.db-pending while a write to the event journal is slow, so that
+// they survive a crash of the agent. It has its own thread, which never calls fsync, and which
+// starts with the first write. Call Write() only if can_write() is true, and do not destroy this
+// object while its thread has work (see WhenIdle()).
 class PendingWriter {
  public:
   PendingWriter(uv_loop_t* loop, const std::string& folder, const store::JournalLimits& limits)
@@ -24,12 +26,13 @@ class PendingWriter {
   bool is_writing() const { return is_writing_; }
   // Returns false during a write, and from a failed write until the next OnJournalWritten().
   bool can_write() const { return !is_writing_ && !has_failed_; }
-  // Writes the entries of the backlog that the file does not have yet. The backlog ends at `last`.
-  // `done` runs later, on the loop.
+  // Writes the entries of `backlog` that events.db-pending does not have yet. `last` is the
+  // position of the newest entry in `backlog`. `done` runs later, on the event loop.
   void Write(EventBacklog* backlog, const Sequence& last, const store::PendingFile::Link& link,
              const store::JournalTime& now, std::function<void(bool is_written)> done);
-  // Records that the journal contains all entries up to `last`. The next write replaces the file,
-  // so that it never grows beyond the backlog of one batch.
+  // Records that the event journal contains all entries up to `last`, and removes events.db-pending
+  // if it has no later entry. The next Write() replaces that file instead of appending to it, so
+  // that the file stays small.
   void OnJournalWritten(const Sequence& last);
   // Runs `done` when the writes in progress have ended.
   void WhenIdle(std::function<void()> done);
@@ -38,7 +41,9 @@ class PendingWriter {
   const store::PendingFile file_;
   const size_t bytes_max_;
   runtime::Worker worker_;
-  Sequence last_;  // the last entry passed to the file; unset if there is no file
+  // The position of the last entry queued for events.db-pending. It is unset while that file is not
+  // in use.
+  Sequence last_;
   bool appends_ = false;
   bool is_writing_ = false;
   bool has_failed_ = false;

@@ -11,20 +11,23 @@
 
 namespace muster::agent {
 
-// Buffers the events that this host sends under a new cluster name before it has a peer. They are
-// meant for the new cluster, so they must be sent again if the journal is archived.
-class ResendBuffer {
+// Buffers the events that this host sends after its cluster name has changed, until it knows
+// whether it has moved to another cluster. After a move, the event journal is archived with those
+// events in it. They were meant for the new cluster, so the caller must then call SendAgain().
+class CarriedEvents {
  public:
   static constexpr size_t kBytesMax = size_t{8} << 20;
 
-  // Buffers the events that `self` has sent. Retained values are left to member::PreSyncValues.
+  // Buffers the events in `reports` that this host, `self`, has sent. Retained values are skipped,
+  // because ClusterBinding resends them separately.
   void Collect(const std::vector<core::EventReport>& reports, const HostId& self);
   void Clear();
-  // Resends the events, and returns how many could not be sent. Call it within Driver::Command().
+  // Resends the buffered events, and returns how many were rejected or did not fit into the buffer.
+  // Call it within Driver::Command().
   size_t SendAgain(core::events::Port* port);
 
-  // Returns whether HideCopies() still has resent events to filter out. Local readers must not see
-  // those, because they have already received the originals.
+  // Returns whether any event resent by SendAgain() has yet to pass through HideCopies(). Resent
+  // events are hidden from local subscribers, which have already received the originals.
   bool awaits_copies() const { return !copies_.empty(); }
   std::vector<core::EventReport> HideCopies(std::vector<core::EventReport> reports,
                                             const HostId& self);

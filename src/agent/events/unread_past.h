@@ -10,19 +10,22 @@
 
 namespace muster::agent {
 
-// Reports the events that an agent skips if it cannot read its journal at startup. The node then
-// acts as a new member and ignores all earlier events, so existing readers must receive gap
-// entries, which mark missed events.
+// Reports the events that an agent skips if it cannot read its event journal at startup. The agent
+// then acts as a new member and ignores all earlier events, so subscribers must receive gaps:
+// stream entries that name a range of missed events. The caller must add the gaps that PassOver()
+// and Read() return to the event stream.
 class UnreadPast {
  public:
-  // All stream positions of this process are greater than `start`.
+  // `start` is the position in the event stream at which this process began. Every entry that this
+  // process adds has a greater position.
   explicit UnreadPast(const Sequence& start) : start_(start) {}
 
   const Sequence& start() const { return start_; }
   bool is_read() const { return is_read_; }
 
-  // Records that the node skipped the events of `sender` up to `last`, and returns the new gap, if
-  // any. Before Read(), the gap is deferred.
+  // Records that the agent skipped the events of `sender` up to `last`. Returns a gap entry for the
+  // events that are neither in the journal nor reported as missed yet, if any. While the journal is
+  // unread, it returns nullopt, and Read() returns the gap later.
   std::optional<store::JournalEntry> PassOver(const HostId& sender, const Sequence& last);
   // Call this with the contents of the journal once it is readable. Returns the gaps that
   // PassOver() deferred. If readers started while their stored cursors were unreadable, pass the
@@ -33,8 +36,10 @@ class UnreadPast {
  private:
   const Sequence start_;
   bool is_read_ = false;
-  std::map<HostId, Sequence> passed_;  // each sender's last skipped event, before Read()
-  std::map<HostId, Sequence> known_;   // each sender's last event in the journal or in a gap
+  // Each sender's last event that was skipped while the journal was still unreadable.
+  std::map<HostId, Sequence> passed_;
+  // Each sender's last event that is in the journal or was already reported as missed.
+  std::map<HostId, Sequence> known_;
 };
 
 }  // namespace muster::agent

@@ -13,9 +13,10 @@
 
 namespace muster::agent {
 
-// Holds the callbacks of local clients that have sent an event and await the response. Each client
-// waits for Release(), and for any delivery confirmations (receipts) that it requested. The
-// response reports whether the event has been stored by then.
+// Holds the callbacks of local clients that have sent an event and await the response. The response
+// is delayed until the owner calls Release(), normally after the disk write, and until any
+// requested delivery confirmations (receipts) are reported. Call NoteStored() before Release(),
+// because the response tells the client whether its event is on disk.
 class WaitingSenders {
  public:
   using Sent = api::UserEvents::Sent;
@@ -28,9 +29,10 @@ class WaitingSenders {
   void Add(const core::events::SendResult& result, Done done);
   void TakeReceipts(const core::EventReport& report);
 
-  // Records that the local events up to `last` are stored.
+  // Records that the events that this host has sent, up to sequence number `last`, are on disk.
   void NoteStored(const Sequence& last) { stored_ = last; }
-  // Stops waiting for the disk for the local events up to `last`, even if they are not stored.
+  // Responds to the clients whose events have sequence numbers up to `last`, even if the events are
+  // not on disk. A client that still waits for delivery confirmations gets its response later.
   void Release(const Sequence& last);
 
  private:

@@ -23,13 +23,17 @@ namespace muster::agent {
 // attempt costs one small write that also works on a full disk.
 class HandlerTries {
  public:
-  // If a write takes longer than this, handlers start without waiting for it.
+  // If saving the attempt counts takes longer than this, handlers start without waiting for the
+  // disk.
   static constexpr uint64_t kPatienceMs = 1000;
 
   struct Record {
-    Sequence place;     // the event's position in the stream
-    int count = 0;      // the number of attempts for that event
-    Sequence given_up;  // the last event that was abandoned, if any
+    // The stream position of the last event for which the handler was started.
+    Sequence place;
+    // How often the handler was started for the event at `place`.
+    int count = 0;
+    // The stream position of the last event that was skipped after too many attempts, if any.
+    Sequence given_up;
   };
 
   // `folder` must outlive this object. If it is null, nothing is written.
@@ -39,7 +43,8 @@ class HandlerTries {
   // the loop runs, because it blocks.
   std::map<std::string, Record> Load(const std::set<std::string>& cursors);
   void Save(const std::string& cursor, const Record& record);
-  // Frees this handler's line in the file for reuse.
+  // Frees the line of the `tries` file that belongs to the handler with this cursor name, so that
+  // another handler can reuse the line.
   void Forget(const std::string& cursor) { line_of_.erase(cursor); }
   // Runs `then`, possibly synchronously, once all records are written or the disk fails or hangs.
   void WhenSaved(std::function<void()> then);
@@ -54,7 +59,9 @@ class HandlerTries {
   member::FolderWriter* const folder_;
   std::map<std::string, size_t> line_of_;    // the line in the file for each cursor name
   std::map<size_t, std::string> unwritten_;  // the text still to be written, by line number
-  std::set<size_t> synced_;                  // the lines that this process has synced at least once
+  // The numbers of the lines that this process has written with fdatasync(). Only the first write
+  // of each line is synced.
+  std::set<size_t> synced_;
   bool is_writing_ = false;
   bool is_late_ = false;
   bool is_failing_ = false;

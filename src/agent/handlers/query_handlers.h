@@ -21,12 +21,12 @@
 
 namespace muster::agent {
 
-// Responds to each query with the output of the first matching handler of type `query`. Before
-// destroying it, call Stop() and wait for the callback.
+// Responds to each incoming query by running the first matching [[handler]] of type `query` and
+// returning its output. Before destroying this object, call Stop() and wait for its callback.
 class QueryHandlers : public member::QueryTaker {
  public:
-  // Limits on concurrent handler processes, not counting event handlers. The two lower limits
-  // prevent one handler or one query name from using all slots.
+  // The limits on concurrent query handler processes: in total, for one handler, and for one query
+  // name. The last two prevent one slow handler or one kind of query from blocking all others.
   static constexpr size_t kRunningMax = 8;
   static constexpr size_t kOfOneHandlerMax = 6;
   static constexpr size_t kOfOneNameMax = 4;
@@ -36,17 +36,19 @@ class QueryHandlers : public member::QueryTaker {
 
   // `loop` and `stats` must outlive this object.
   QueryHandlers(uv_loop_t* loop, TagsOf tags_of, TextOf text_of, api::HandlerStats* stats);
-  ~QueryHandlers() override;  // requires is_idle()
+  // No handler process may still be running; see is_idle().
+  ~QueryHandlers() override;
 
-  // Adds a handler; call it in the order of the config file. Both pointers must stay valid until
-  // RemoveAll() has been called and HasJobOf() returns false.
+  // Adds a handler. Add handlers in the order of the config file, because the first match wins.
+  // `settings` and `record` must stay valid until RemoveAll() has been called and
+  // HasJobOf(settings) returns false.
   void Add(const HandlerSettings* settings, RunRecord* record);
   // Removes all handlers. Queries that were already accepted still get a response.
   void RemoveAll() { handlers_.clear(); }
   bool HasJobOf(const HandlerSettings* settings) const;
-  // Discards the waiting queries and kills the handler processes without replying. Suspend the
-  // QueryHub first, because that notifies the querying members. `stopped` runs, possibly
-  // synchronously, when no process is left.
+  // Discards the waiting queries and kills the handler processes without replying. The caller must
+  // first suspend the member::QueryHub, which tells the querying members not to wait for a reply.
+  // `stopped` runs, possibly synchronously, when no process is left.
   void Stop(std::function<void()> stopped);
   bool is_idle() const;
 
@@ -63,7 +65,8 @@ class QueryHandlers : public member::QueryTaker {
   struct Job {
     Handler handler;
     api::Queries::Incoming query;
-    Reply reply;  // null if Stop() has killed the process
+    // Sends the response to the query. It is null if Stop() has killed the handler process.
+    Reply reply;
     bool is_dropped = false;
   };
   struct Slot {
@@ -74,7 +77,8 @@ class QueryHandlers : public member::QueryTaker {
   void Wake();
   bool HasRoomFor(const Job& job) const;
   void StartNext();
-  // Requeues the query if a transient error kept its handler from starting. Returns whether it did.
+  // Requeues the query if a transient error kept its handler from starting, and there is time for a
+  // retry. Returns whether the query was requeued.
   bool PutBack(const Job& job, const runtime::ProgramRun::Result& result);
   void HandleEnd(Slot& slot, const runtime::ProgramRun::Result& result);
 
@@ -83,7 +87,9 @@ class QueryHandlers : public member::QueryTaker {
   const TextOf text_of_;
   api::HandlerStats* const stats_;
   std::vector<Handler> handlers_;
-  std::deque<Job> waiting_;  // bounded by the core's limit on open queries
+  // The queries whose handlers have not started yet. The queue needs no limit of its own, because
+  // the protocol core limits the number of open queries.
+  std::deque<Job> waiting_;
   std::array<Slot, kRunningMax> slots_;
   runtime::PostQueue posts_;
   runtime::Timer pause_;  // delays the retry after a transient failure to start a handler

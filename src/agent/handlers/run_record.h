@@ -22,7 +22,8 @@ struct ProgramFile {
   std::string version;  // changes when the file is modified or replaced
 };
 
-// The beginning of a log line about this handler.
+// Returns a log line with the fields `event` and `run` (the handler's path), to which the caller
+// can add more fields.
 runtime::LogLine HandlerLine(const char* event, const HandlerSettings& handler);
 
 // Returns why the handler failed, or an empty string if it succeeded.
@@ -41,7 +42,8 @@ class RunRecord {
 
   void Clear() { *this = RunRecord(disk_); }
 
-  const std::string& problem() const { return problem_; }  // empty after a success
+  // Returns why the handler's last execution failed, or an empty string if it did not fail.
+  const std::string& problem() const { return problem_; }
   // Returns the systemd sandbox restriction, if any, that may have caused the last failure.
   const Error& sandbox_limit() const { return sandbox_limit_; }
   // Returns false if the handler's executable is known to have changed since the last failure.
@@ -51,8 +53,8 @@ class RunRecord {
   runtime::Errands* disk_;
   std::string problem_;
   Error sandbox_limit_;
-  // The file's version at the last failure, or empty if unknown. It is shared with a callback that
-  // can outlive this object.
+  // The ProgramFile::version of the handler's executable at its last failure, or empty if unknown.
+  // The string is shared with a callback that can outlive this object.
   std::shared_ptr<std::string> failed_version_ = std::make_shared<std::string>();
   bool has_flooded_ = false;
 };

@@ -18,7 +18,8 @@ class HistoryIndex {
   static constexpr int kBlockLines = 32;
 
   struct Span {
-    int64_t begin = 0;  // offsets in the file
+    // `begin` and `end` are byte offsets in the history file. `end` is exclusive.
+    int64_t begin = 0;
     int64_t end = 0;
   };
 
@@ -26,7 +27,8 @@ class HistoryIndex {
   void Add(int64_t line_end, const api::StreamEvent* event);
   // Returns the file offset up to which lines have been indexed.
   int64_t end() const { return blocks_.empty() ? 0 : blocks_.back().span.end; }
-  // The blocks that can have events for the query, in the order of the file.
+  // Returns the byte ranges of the history file that may contain events matching `query`, in file
+  // order.
   std::vector<Span> Find(const api::HistoryQuery& query) const;
 
  private:

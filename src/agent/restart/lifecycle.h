@@ -10,12 +10,14 @@
 
 namespace muster::agent {
 
-// The state machine for the agent's restart, leave and stop. A signal or a leave request can arrive
-// at any step of a restart (README.md); that step then finishes, but the binary is not replaced. It
-// acts only through Steps, which must outlive it.
+// The state machine for restarting the agent, leaving the cluster and shutting down. These can
+// overlap: if a signal or a leave request arrives during a restart, the current step finishes, but
+// the new binary is not executed (see README.md). The agent performs each action through the Steps
+// interface, whose implementation must outlive this object.
 class Lifecycle {
  public:
-  // The state only advances, except that a failed restart returns to kRunning.
+  // The state changes only to a later value of this list, except that a failed restart returns to
+  // kRunning.
   enum class State : uint8_t { kRunning, kRestarting, kLeaving, kStopping };
 
   // Receives the version of the installed binary, or the reason why the restart was rejected.
@@ -30,7 +32,7 @@ class Lifecycle {
     // ---- The steps of a restart, in the order of their calls ----
     virtual void TryProgram(Tried tried) = 0;
     virtual void SaveIdentity(std::function<void(const absl::Status&)> saved) = 0;
-    // Closes the API, but keeps its sockets.
+    // Stops serving API requests, but keeps the sockets open for the new binary to inherit.
     virtual void HandOverApi(Then then) = 0;
     // Returns whether the restart changes the cluster name. If so, LeaveOldCluster() is called
     // next.
@@ -47,10 +49,10 @@ class Lifecycle {
     // Returns whether a leave has begun, because of a signal, a restart or an API request.
     virtual bool is_member_leaving() const = 0;
     virtual void Leave(int signal) = 0;
-    // Cancels any TryProgram() without running its callback. `was_leaving` is true if the previous
-    // state was kLeaving.
+    // Begins the shutdown. It must cancel a TryProgram() in progress without running its callback.
+    // `was_leaving` is true if the previous state was kLeaving.
     virtual void BeginStop(bool was_leaving) = 0;
-    // Closes all components. It is never called while the API is being handed over.
+    // Closes all components of the agent. It is never called between HandOverApi() and ReopenApi().
     virtual void Close() = 0;
     virtual void ExitAtOnce(ExitCode exit_code) = 0;
   };
@@ -81,9 +83,11 @@ class Lifecycle {
   ExitCode exit_code_ = ExitCode::kOk;
   bool has_signal_ = false;
   // The progress of a restart. These fields stay valid after the state has left kRestarting.
-  Tried tried_;                  // set while the caller of Restart() awaits the result
-  bool is_api_closed_ = false;   // the API is closed for the handover
-  bool leaves_cluster_ = false;  // the restart itself started the leave
+  Tried tried_;  // set while the caller of Restart() awaits the result
+  // True from just before Steps::HandOverApi() until the restart is abandoned.
+  bool is_api_closed_ = false;
+  // True if the agent is leaving its cluster because the restart changes the cluster name.
+  bool leaves_cluster_ = false;
   bool awaits_leave_ = false;
 };
 

@@ -12,8 +12,8 @@ namespace muster::agent {
 // Each function in this file returns at most member::kProblemsMax warnings, plus a count of the
 // omitted warnings.
 
-// A warning for each setting that is accepted, but certainly has no effect. `settings` must be the
-// valid result of `config`.
+// Returns a warning for each setting that is valid but cannot have any effect. `settings` must be
+// the result of ResolveSettings() for `config`.
 std::vector<std::string> FindIneffectiveSettings(const Config& config, const Settings& settings);
 
 // Formats a warning for each configured command that cannot run, as found by FindBrokenPrograms().

@@ -25,7 +25,8 @@ struct KeyHint {
 // '-' and '_', because Consul also accepts spellings such as "TLSSkipVerify".
 std::optional<KeyHint> FindKeyHint(KeyScope scope, std::string_view key);
 
-// The scope of the keys below `key`, if it holds service or health check definitions.
+// Returns the scope of the keys nested in the Consul config key `key`, or nullopt unless `key`
+// holds service or health check definitions.
 std::optional<KeyScope> ScopeBelow(std::string_view key);
 
 }  // namespace muster::agent

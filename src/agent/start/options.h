@@ -12,20 +12,24 @@
 
 namespace muster::agent {
 
-// One option of the agent. Its flag, environment variable, key in the config file and help come
-// from here, and so do its line in `muster config show` and whether it needs a restart.
+// The definition of one agent option. It is the single source for the option's flag, environment
+// variable, config file key, help text and line in `muster config show`, and for whether a change
+// requires a restart.
 struct Option {
   enum Shown : uint8_t {
-    kAsTyped,  // `config show` prints the value in use only if none was given
-    kInUse,    // `config show` always prints the value in use, such as an absolute path
+    // `muster config show` prints the value as the user wrote it, or the effective value if the
+    // option was omitted.
+    kAsTyped,
+    // `muster config show` always prints the effective value, such as an absolute path.
+    kInUse,
   };
 
   const char* flag;
   const char* value;  // the value's name in the help text; empty for a boolean flag
   std::variant<bool Config::*, std::string Config::*, std::vector<std::string> Config::*> field;
   const char* help;
-  // Returns the value in use, in a canonical form that can be compared. The pointer is null if a
-  // change of the option needs no restart.
+  // Returns the option's effective value in a canonical form, which is compared to detect changes
+  // that require a restart. This function pointer is null if a change needs no restart.
   std::string (*in_use)(const Settings& settings) = nullptr;
   Shown shown = kAsTyped;
 };
@@ -44,12 +48,13 @@ inline constexpr char kToleranceHelp[] =
 // Formats a duration as flags accept it, such as "4s" or "250ms".
 std::string FlagText(Duration span);
 
-// Returns `config` with its defaults filled in from `settings`, which must be resolved from it. The
-// result is an equivalent configuration, except that the datastore password is hidden.
+// Returns `config` with its defaults filled in from `settings`, which must be the result of
+// ResolveSettings() for `config`. The returned configuration is equivalent, except that the
+// datastore password is hidden.
 //
-// Options stay empty if no value is equivalent to omitting them: join-timeout, log-file,
-// socket-group, datastore if a datastore-file is used, key-file if there is no such file, and the
-// options of the TCP API or DNS if that listener is off.
+// An omitted option stays empty if its default cannot be written as a value. This applies to
+// join-timeout, log-file, socket-group, datastore if a datastore-file is used, key-file if the
+// default file does not exist, and the options of the TCP API or DNS if that listener is off.
 Config EffectiveConfig(const Config& config, const Settings& settings);
 
 // Returns the changed options that need a restart. Tags and the log level are not compared, because
