@@ -13,16 +13,18 @@
 
 namespace muster::runtime {
 
-// Detects whether this agent's advertised address leads to another agent. The protocol core cannot
-// detect that, because it never connects to its own address. A missing response proves nothing,
-// because it is normal behind a NAT without hairpinning.
+// Detects a misconfiguration in which this agent's advertised address leads to another agent. The
+// protocol core cannot detect it, because the core never connects to its own address. A missing
+// response proves nothing, because many NATs do not let a host reach its own public address.
 //
-// The probe is a join request that only a host that has or knows this agent's ID may accept. Every
-// agent responds to it, even one of another cluster, but an unrelated agent does not add this agent
-// as a member.
+// The probe is a join request whose target is this agent's own host ID. Every other agent responds,
+// even one of another cluster, but only an agent that has or knows that ID accepts the join. The
+// probe therefore cannot merge unrelated clusters. The caller must check its TCP traffic with
+// Owns() and IsRequest() before passing it to the core.
 class AddressProbe {
  public:
-  // `on_found` runs each time that another agent has responded.
+  // `on_found` runs each time that another agent responds at this agent's advertised address.
+  // `streams` must outlive this object.
   AddressProbe(StreamTable* streams, std::function<void()> on_found)
       : streams_(*streams), on_found_(std::move(on_found)) {}
 

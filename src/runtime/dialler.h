@@ -24,21 +24,26 @@
 
 namespace muster::runtime {
 
-// Manages joins for the Driver. It gives the node the peer addresses from settings, commands and
-// datastores, resolves names, and explains failures. Call Configure() before Start(). Driver
-// documents the methods of the same name.
+// The part of the Driver that joins a cluster. It passes peer addresses from settings, commands and
+// datastores to the protocol core (core::Node), resolves host names, and explains failures. Call
+// Configure() before Start(), and Close() before destruction. Driver forwards methods such as
+// Join() and SetHints() to this class, and driver.h documents them.
 class Dialler {
  public:
-  // `flush` must execute the `effects` that a call into the node has produced.
+  // Calls into core::Node append their output, such as packets to send, to `effects`. The Dialler
+  // then calls `flush`, which must carry out those effects. All pointers must outlive this object.
   Dialler(uv_loop_t* loop, SocketBinder* sockets, StreamTable* streams, PostQueue* posts,
           core::Effects* effects, std::function<void()> flush);
 
   absl::Status Configure(const Driver::Config& config);
-  // Returns whether any peer that is known without a name lookup has an IPv6 address.
+  // Returns whether any peer that is known without a DNS lookup has an IPv6 address. `former` is
+  // the member list that was saved before this process started.
   bool HasIpv6Peer(const std::vector<wire::Update>& former) const;
   // Starts joining the cluster. The gossip sockets must already be open.
   void Start(core::Node* node);
-  // Stops all lookups and timers. See SeedBook::Close() for when `closed` runs.
+  // Stops all lookups and timers, and kills any running peer discovery commands. `closed` runs,
+  // possibly synchronously, once those commands have exited. Only then may this object be
+  // destroyed.
   void Close(std::function<void()> closed);
 
   void Join(const std::vector<std::string>& targets, Driver::JoinResult on_result,
@@ -96,7 +101,8 @@ class Dialler {
   Timer lookup_retry_{loop_};
   uint64_t lookup_retry_ms_ = 0;
   const uint64_t created_ms_ = uv_now(loop_);
-  std::map<uint64_t, Request> requests_;  // by core::Event::request
+  // The join attempts in progress, by the request ID that core::Node::Join() returned.
+  std::map<uint64_t, Request> requests_;
   std::function<void(const std::vector<Address>&)> before_ = [](const auto&) {};
   std::function<void(const Address&)> in_vain_ = [](const auto&) {};
   Error last_error_;  // the last join error, with its suggested fix

@@ -12,8 +12,9 @@
 
 namespace muster::runtime {
 
-// Queues the core's events for delivery to listeners. When thousands of members change together, it
-// spreads their events over many loop iterations, so that the agent still responds to probes.
+// Queues the protocol core's membership events for delivery to listeners. When thousands of members
+// change together, it spreads their events over many event loop iterations, so that the agent still
+// responds to its peers' pings. The caller must call Dispatch() after Add().
 class EventQueue {
  public:
   static constexpr size_t kPerTurn = 128;

@@ -15,7 +15,8 @@
 
 namespace muster::runtime {
 
-// Whether an interface has this IP, even if its link is down.
+// Returns whether a local network interface has this IP address, even if its link is down. Also
+// returns true if the interfaces cannot be listed.
 bool HostHas(const Address& address);
 
 // Returns false if a socket cannot be bound to this IP because the host does not have it.
@@ -24,11 +25,14 @@ bool CanListenAt(const Address& address);
 // How long a local address is likely to remain valid, longest first. It is known only for IPv6.
 enum class Lifetime : uint8_t {
   kFixed,
-  kLeased,      // from a router or DHCP, which renews it
-  kTemporary,   // privacy extensions (RFC 8981)
-  kDeprecated,  // about to end, or marked so that programs do not choose it
-  kTentative,   // duplicate address detection is still running
-  kDuplicate,   // another host already uses the address
+  // The address expires unless a router or DHCP server renews it.
+  kLeased,
+  // The address is a short-lived IPv6 privacy address (RFC 8981).
+  kTemporary,
+  // The address is about to expire, or was deprecated so that new connections do not use it.
+  kDeprecated,
+  kTentative,  // duplicate address detection is still running
+  kDuplicate,  // another host already uses the address
 };
 
 // These functions return the lifetime of each local IPv6 address (with port 0). `table` is the text
@@ -39,7 +43,9 @@ std::map<Address, Lifetime> ReadLifetimes();
 // Returns the source IP (with port 0) for packets to `peer`. It is unset if there is no route.
 Address SourceTowards(const Address& peer);
 
-// Watches netlink, and calls `changed` on the loop when links, addresses or routes change.
+// Watches this host's links, addresses and routes through netlink, so that the agent notices an
+// address change without polling. After Start(), `changed` runs on the event loop for each batch of
+// changes, and must query the new state itself.
 class AddressWatch {
  public:
   ~AddressWatch() { Close(); }

@@ -7,9 +7,9 @@
 
 namespace muster::runtime {
 
-// Adds a suggested fix to the error of a join through `peer` that failed in the network or reached
-// another cluster. Other errors are unchanged. `own` is the advertised address. The fixes suit both
-// --join and `muster join`.
+// Adds a suggested fix to `error` if a join through `peer` failed in the network or reached another
+// cluster. Other errors are returned unchanged. `own` is this agent's advertised address. The
+// wording applies to the --join flag as well as to the `muster join` command.
 Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own);
 
 struct OwnAddresses {
@@ -25,7 +25,7 @@ Error WithSettingsRemedy(Error error, const Address& peer, const OwnAddresses& o
 // reach the agent, or else an empty string.
 std::string RemedyForOwnAddresses(const OwnAddresses& own, const Address& peer);
 
-// "--bind IP:PORT", quoted for the shell.
+// Returns "--bind IP:PORT" for use in a message. An IPv6 address is quoted for the shell.
 std::string BindFlag(const Address& address);
 
 // Converts an error code of getaddrinfo() to an Error.

@@ -4,9 +4,10 @@
 
 namespace muster::runtime {
 
-// Whether the kernel would hold a packet for `to` until ARP or neighbour discovery finds the next
-// hop, which is that host or its router. `source` can be unspecified. The result is false if the
-// kernel cannot tell, as before Linux 5.0.
+// Returns whether the kernel would queue a packet for `to` until ARP or IPv6 neighbour discovery
+// resolves the next hop, which is the destination itself or a router. `source` is the local
+// address, and may be a wildcard. Returns false if the kernel does not support the query, as before
+// Linux 5.0.
 bool IsNextHopUnresolved(const Address& source, const Address& to);
 
 }  // namespace muster::runtime

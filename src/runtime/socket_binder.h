@@ -13,11 +13,14 @@
 
 namespace muster::runtime {
 
-// Opens the UDP and TCP gossip sockets, and rebinds them to [::] when IPv6 is needed (README.md,
-// rule 6).
+// Opens the UDP and TCP gossip sockets. With Config::adds_ipv6, it binds them to 0.0.0.0, and
+// rebinds them to [::] only when a peer's address or the advertised address is IPv6. The caller
+// must call Open() first, and AddIpv6() before it contacts an IPv6 peer. The constructor's
+// arguments must outlive this object.
 class SocketBinder {
  public:
-  // Driver::Config documents these settings.
+  // The socket settings from Driver::Config. `old_udp` and `old_tcp` are the sockets inherited from
+  // the previous binary in a restart, or -1.
   struct Config {
     Address bind;
     bool adds_ipv6 = false;
@@ -25,7 +28,8 @@ class SocketBinder {
     int old_tcp = -1;
     StreamTable::Limits limits;
     seal::Credentials credentials;
-    // Closes any duplicate of `old_udp`, which would keep the port in use.
+    // Called before a new UDP socket is bound. It must close any duplicate of `old_udp`, because a
+    // duplicate would keep the port in use.
     std::function<void()> release_old_udp = [] {};
   };
 
@@ -39,11 +43,14 @@ class SocketBinder {
   bool has_ipv6_peer() const { return has_ipv6_peer_; }
   bool prefers_ipv4() const { return config_.adds_ipv6 && advertises_ipv4_; }
   Address bound() const { return udp_.bound(); }
-  // Whether packets to this address reach the sockets without any forwarding.
+  // Returns whether packets to `address` reach the gossip sockets directly, without NAT or port
+  // forwarding.
   bool ListensAt(const Address& address) const;
-  // Returns [::] if the sockets may move to IPv6, or else their bound address.
+  // Returns [::] if the gossip sockets can be rebound for IPv6 on demand, or else their bound
+  // address. The result tells the resolver which IP versions are usable.
   Address widest() const;
-  // Returns why the sockets cannot reach `peer`, or an OK Error if no obstacle is known.
+  // Returns an error if the gossip sockets cannot use the IP version of `peer`. Otherwise, the
+  // result's ok() is true.
   Error ReachabilityError(const Address& peer) const;
 
  private:
@@ -56,7 +63,8 @@ class SocketBinder {
   StreamTable& streams_;
   StreamTable::Handler* const handler_;
   Config config_;
-  Error ipv6_error_;  // why the sockets could not move to [::]
+  // Why binding the gossip sockets to [::] failed, if it did.
+  Error ipv6_error_;
   bool is_open_ = false;
   bool advertises_ipv4_ = true;
   bool has_ipv6_peer_ = false;

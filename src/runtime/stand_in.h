@@ -20,13 +20,17 @@
 
 namespace muster::runtime {
 
-// A ping responder for restarts. It runs on its own thread while the agent loads its saved lists,
-// which in a large cluster takes longer than the failure detection timeout. Its acks carry the
-// previous epoch, so they do not announce the restart, and peers never mistake the agent's later
-// encrypted datagrams for replays.
+// Responds to pings on its own thread while a restarted agent loads its saved state. In a large
+// cluster, loading takes longer than the failure detection timeout, so peers would otherwise mark
+// the agent as failed. Call Finish() or Stop() before the agent itself reads from the UDP socket.
+//
+// The acks carry the epoch (restart counter) of the previous process, so they do not announce the
+// restart. The agent's own encrypted datagrams then have a higher epoch than the acks, so peers do
+// not reject them as replays.
 class StandIn {
  public:
-  // The most datagrams that are buffered for Finish(). The socket would hold about as many.
+  // The maximum number of unhandled datagrams that are buffered for Finish() to return. It roughly
+  // matches the capacity of the socket's receive buffer.
   static constexpr size_t kHeldMax = 1024;
   // Responses stop after this time, so that an agent that hangs at startup is detected as failed.
   static constexpr uint64_t kLimitMs = 20'000;

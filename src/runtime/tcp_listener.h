@@ -12,9 +12,13 @@
 
 namespace muster::runtime {
 
-// Listens on the gossip TCP port. It accepts one connection per loop iteration, so that a flood
-// delays neither probes nor reads. It avoids uv_listen(): when descriptors run out, libuv 1.44
-// releases a spare one, and spins on accept() forever if another thread takes it.
+// Listens on the gossip TCP port. It accepts one connection per event loop iteration, so that a
+// flood of connections delays neither failure detection nor existing connections. Use it only on
+// the loop's thread.
+//
+// It avoids uv_listen() because of a flaw in libuv 1.44. When descriptors run out, libuv closes a
+// reserved descriptor in order to accept and drop connections. If another thread takes the freed
+// descriptor, libuv spins on accept() forever.
 class TcpListener {
  public:
   // Receives each accepted connection. `fd` is non-blocking, and the callback must close it.

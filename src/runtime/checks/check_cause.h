@@ -9,8 +9,9 @@
 #include "src/runtime/checks/listeners.h"
 #include "src/runtime/checks/service_check.h"
 
-// Diagnoses failed health checks. Each function returns an OK Error if it has nothing to add to
-// CheckResult::reason. Messages never contain a command's output or arguments, or an HTTP path.
+// Diagnoses failed health checks. Each function returns an Error whose ok() is true if it has
+// nothing to add to CheckResult::reason. Messages never contain a command's output or arguments, or
+// an HTTP path, because those can hold secrets.
 
 namespace muster::runtime {
 
@@ -31,7 +32,9 @@ enum class AddressOf : uint8_t {
 Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local,
                         AddressOf owner = AddressOf::kHost);
 
-// Like FindListenerFault(), but after a refused connection, which allows further diagnoses.
+// Returns the likely reason why a connection to `where` was refused. Unlike FindListenerFault(), it
+// relies on the refusal, so it can also diagnose a remote address or an IPv6-only listener.
+// `is_local` must be the result of IsLocalIp(where).
 Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local,
                      AddressOf owner = AddressOf::kHost);
 

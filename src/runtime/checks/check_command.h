@@ -16,8 +16,9 @@ std::string_view ProgramOfCommand(std::string_view command);
 // Returns why the command's first program cannot run, if a cause is found. Blocks on disk I/O.
 Error FindFaultOfCommand(std::string_view command);
 
-// Returns `output` with "..." for each word that also occurs in the arguments or variables of
-// `command`. Error messages often quote those, and they can be passwords.
+// Redacts `output`: each word that also occurs in the arguments or variable assignments of
+// `command` is replaced with "...". Arguments can be passwords, and error messages often quote
+// them.
 std::string WithoutArguments(std::string_view output, std::string_view command);
 
 }  // namespace muster::runtime

@@ -16,7 +16,7 @@ struct CheckResult {
     kTimedOut,     // the connection, the response or the command timed out
     kNotHttp,      // the response was not HTTP
     kHungUp,       // the server closed the connection without responding
-    kHttpStatus,   // `number` is the status
+    kHttpStatus,   // the server responded with the HTTP status code in `number`
     kExitCode,     // `number` is the command's exit code
     kSystemError,  // `number` is the errno
     kOther,
@@ -25,13 +25,18 @@ struct CheckResult {
   bool is_well() const { return kind == Kind::kWell; }
 
   Kind kind = Kind::kWell;
-  std::string reason = {};  // shown to all members, e.g. "connection refused"; empty on success
+  // Why the check failed, such as "connection refused", or empty on success. All cluster members
+  // can see this text.
+  std::string reason = {};
   int number = 0;
-  std::string output = {};       // the end of a command's output; it can hold secrets
-  Error cause = {};              // set if the check itself diagnosed the failure
-  Address dialed = {};           // the address that an HTTP or tcp:PORT check could not connect to
-  bool lacks_datastore = false;  // MUSTER_DATASTORE was withheld from the command
-  uint8_t part = 0;              // the index of the failed check in CheckTarget::parts()
+  std::string output = {};  // the end of a command's output; it can hold secrets
+  // A detailed diagnosis with a suggested fix, if one was found while the check ran.
+  Error cause = {};
+  Address dialed = {};  // the address that an HTTP or tcp:PORT check could not connect to
+  // True if MUSTER_DATASTORE was removed from the command's environment, because it contains a
+  // password.
+  bool lacks_datastore = false;
+  uint8_t part = 0;  // the index of the failed check in CheckTarget::parts()
 };
 
 }  // namespace muster::runtime

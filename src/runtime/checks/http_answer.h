@@ -9,10 +9,12 @@
 
 namespace muster::runtime {
 
-// An incremental HTTP response parser. It stops at the status, which is all that a check needs.
+// An incremental HTTP response parser. It stops at the status code, which is all that a health
+// check needs. Use a new object for each response.
 class HttpAnswer {
  public:
-  static constexpr size_t kBytesMax = 65'536;  // includes any preceding 1xx responses
+  // The most bytes that may arrive up to the final status code, including any 1xx responses.
+  static constexpr size_t kBytesMax = 65'536;
 
   // Parses the next bytes. Returns kHttpStatus (even for a healthy status), kNotHttp, or nullopt if
   // it needs more input.

@@ -57,12 +57,16 @@ class HttpProbe {
   uv_loop_t* const loop_;
   const CheckTarget& target_;
   Resolver resolver_;
-  bool is_looking_up_ = false;  // a name lookup can outlast an attempt
+  // True while a DNS lookup is in progress. A lookup can outlast the attempt that started it, in
+  // which case the next attempt waits for its result.
+  bool is_looking_up_ = false;
   ResponseDrain drain_{loop_};
   PortProbe port_;
   TlsExchange tls_;
   Timer limit_{loop_};  // the timeout of the whole attempt
-  Timer share_{loop_};  // the connect timeout for one of several addresses
+  // Limits the time for connecting to one address, so that time remains to try the server's other
+  // addresses.
+  Timer share_{loop_};
 
   // The remaining fields describe the current attempt.
   Step step_ = Step::kIdle;

@@ -25,7 +25,8 @@ struct Listeners {
   bool is_complete = true;  // false if /proc is unavailable or has too many rows
 };
 
-// Returns whether any of `listeners` accepts connections to `where`. [::] also covers IPv4.
+// Returns whether any of `listeners` accepts connections to `where`. A listener on [::] is assumed
+// to accept IPv4 connections, too.
 bool AnyTakes(const std::vector<Address>& listeners, const Address& where);
 
 // Returns whether this network namespace has the IP address, or true if that cannot be determined.

@@ -11,8 +11,10 @@
 
 namespace muster::runtime {
 
-// Discards the rest of a response after the check has its result, until the server closes the
-// connection. A socket that is closed earlier sends a reset, which servers log as an error.
+// Reads and discards the rest of an HTTP response after a health check has its status code. Closing
+// a socket with unread data would send a TCP reset, which servers log as an error. It handles one
+// connection at a time, until the server closes it or kBytesMax or kTimeMaxMs is reached. The
+// caller must still close its own descriptor.
 class ResponseDrain {
  public:
   static constexpr size_t kBytesMax = size_t{4} << 20;

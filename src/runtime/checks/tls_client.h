@@ -11,17 +11,20 @@
 
 namespace muster::runtime {
 
-// The CA certificates of a check.
+// The unparsed CA certificates against which an HTTPS health check verifies the server.
 struct TrustSource {
   std::string version;  // the cache key, so that the same certificates are parsed only once
-  std::string pem;      // empty if the check uses the system's CAs or skips verification
+  // The certificates as PEM text. It is empty if the check uses the system's CAs, skips
+  // verification, or has already parsed this version of its CA file.
+  std::string pem;
 };
 
 // CA certificates as parsed by GnuTLS. Checks with the same TrustSource::version share them.
 struct Trust;
 
-// Stores the health check's CA certificates in `source`. The CA file is not read if `known`, which
-// may be null, holds its current version. This can block on disk I/O, but never calls GnuTLS.
+// Stores the health check's CA certificates in `source`. `known` is null, or the certificates that
+// were parsed earlier; if the CA file has not changed since, only `source->version` is set. This
+// can block on disk I/O, but never calls GnuTLS.
 CheckResult FindTrustSource(const CheckTarget& target, const Trust* known, TrustSource* source);
 
 // Loads GnuTLS, and sets `*trust` to the parsed certificates of `source`, cached if possible.

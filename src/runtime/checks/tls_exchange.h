@@ -15,16 +15,19 @@ namespace muster::runtime {
 
 struct Trust;
 
-// Runs one HTTPS request at a time on another thread, so the loop never waits for GnuTLS, a CA file
-// or a handshake. No request waits for a thread. Destroy it only between requests.
+// Runs one HTTPS request at a time on another thread, so the event loop never waits for GnuTLS, a
+// CA file or a handshake. The shared thread pool grows on demand, so a slow request never delays
+// another health check. Destroy this object only between requests.
 class TlsExchange {
  public:
   using Done = std::function<void(const CheckResult& result)>;
 
-  // After the HTTP status is read, the connection is passed to `drain`, which must outlive this.
+  // After the HTTP status is read, `drain` discards the rest of the response. `drain` must outlive
+  // this object.
   TlsExchange(uv_loop_t* loop, ResponseDrain* drain) : loop_(loop), drain_(drain) {}
 
-  // Takes over the connected socket. `done` runs on the loop, and can run within Start() or Stop().
+  // Sends `request` over TLS on the connected `socket`, and takes ownership of the socket. `done`
+  // runs on the event loop's thread, possibly within Start() or Stop().
   void Start(int socket, const CheckTarget& target, const WebHost& host, std::string request,
              Done done);
   // Aborts the request. Its `done` callback runs only once the request's thread is outside GnuTLS,

@@ -11,9 +11,10 @@
 
 namespace muster::runtime {
 
-// Closes a member's sockets and its lock file in each child of fork(). Otherwise a child would keep
-// them open after the parent crashes, so peers would consider the member frozen, and the member
-// could not start again. Use this class only on the loop's thread.
+// Closes a member's sockets and its lock file in each child that the host application forks.
+// Otherwise, a child would keep them open after the parent crashes. Peers would then see an
+// unresponsive member instead of a closed port, and the member could not reacquire its port and
+// lock to start again. Use this class only on the event loop's thread.
 class ForkGuard {
  public:
   ForkGuard();
@@ -21,14 +22,16 @@ class ForkGuard {
   ForkGuard(const ForkGuard&) = delete;
   ForkGuard& operator=(const ForkGuard&) = delete;
 
-  // Tracks the sockets of `driver` until Stop(). `lock` is the lock's descriptor, or -1.
+  // Tracks the sockets of `driver` until Stop(). `lock` is the descriptor of the data directory's
+  // lock file, or -1 if there is none.
   void Watch(const Driver* driver, int lock);
   void Stop() { each_turn_.Close(); }
   // Closes the tracked descriptors in this process. The loop must never run again afterwards.
   void CloseAll() const;
 
  private:
-  // Identifies an open file by its inode too, because a descriptor number may have been reused.
+  // A file descriptor with the device and inode that it referred to. CloseAll() compares these, so
+  // that it never closes a descriptor number that was reused for another file.
   struct Descriptor {
     int fd = -1;
     dev_t device = 0;

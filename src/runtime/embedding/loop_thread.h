@@ -19,12 +19,14 @@
 
 namespace muster::runtime {
 
-// Runs the library's event loop on a dedicated thread of the host application. The thread and its
-// Workers block all signals, and have their own log. A failed MUSTER_CHECK or an exception on the
-// loop stops only this loop, not the process.
+// Runs the library's event loop on a dedicated thread, isolated from the host application. The
+// thread and its Worker threads block all signals, and log to Hooks::log. A failed MUSTER_CHECK or
+// an exception on the loop stops only this loop, not the process. After a successful Start(),
+// destroy this object only once Join() has returned true.
 class LoopThread {
  public:
-  // The time limit for the loop to drain after Quit(). It is exceeded only if a disk hangs.
+  // How long the event loop may take to finish its pending work after Quit(). After this time,
+  // which is exceeded only if a disk hangs, the thread is abandoned.
   static constexpr uint64_t kQuitMs = 3000;
 
   using Done = std::function<void(const absl::Status&)>;
@@ -32,7 +34,8 @@ class LoopThread {
 
   struct Hooks {
     LogSink* log = nullptr;
-    // Called when the loop has drained. It must destroy all objects that use the loop.
+    // Called when the event loop has finished its pending work after Quit(). It must destroy all
+    // objects that use the loop.
     std::function<void()> on_drained;
     // Called after an internal error. It must only close the sockets, because the loop will never
     // run again and its state may be corrupt.
@@ -43,8 +46,9 @@ class LoopThread {
 
   // ---- Methods for threads other than the loop's ----
   absl::Status Start(Hooks hooks);
-  // Runs `task` on the loop, and waits until it calls `done`, now or later. If the loop ends first,
-  // returns the reason; the task then runs no more.
+  // Runs `task` on the event loop, blocks until the task calls `done`, and returns the status
+  // passed to `done`. If the loop ends first, this returns why it ended, and the task does not run
+  // afterwards.
   absl::Status Call(Task task);
   // Waits for the loop to end. Returns false if the thread had to be abandoned, in which case this
   // object and its hooks must never be destroyed.
@@ -52,7 +56,8 @@ class LoopThread {
 
   // ---- Methods for the loop's thread ----
   uv_loop_t* loop() { return &loop_; }
-  // Stops running tasks. The thread exits when the loop has drained.
+  // Stops running the tasks passed to Call(); their callers receive `why`. The thread exits when
+  // the event loop has no active handles left.
   void Quit(const Error& why);
 
  private:

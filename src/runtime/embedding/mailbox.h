@@ -17,6 +17,10 @@ namespace muster::runtime {
 // A bounded, thread-safe queue from the library to the host application. Writers never block: if
 // the queue is full, its contents are replaced by one overflow marker.
 template <typename T>
+// A bounded, thread-safe queue from the library to the host application. Push() never waits for the
+// reader, so a slow application cannot stall the event loop. If the queue is full, its contents are
+// replaced by the `marker` item given to the constructor, which the reader must treat as a sign of
+// lost items.
 class Mailbox {
  public:
   struct Limits {
@@ -36,7 +40,8 @@ class Mailbox {
     return overflows_;
   }
 
-  // Appends an item. After one with `is_last`, new items are dropped and Take() no longer blocks.
+  // Appends `item`, whose size is `bytes`. If `is_last` is true, the queue is closed: later items
+  // are dropped, and Take() no longer blocks.
   void Push(T item, size_t bytes, bool is_last = false) {
     const std::lock_guard held(mutex_);
     if (is_over_) return;

@@ -29,12 +29,15 @@ class Errands {
       : loop_(loop), patience_ms_(patience_ms), stack_bytes_(stack_bytes), timer_(loop) {}
   ~Errands() { Close(); }
 
-  // Receives 0, ETIMEDOUT, or the errno of a failed thread creation. It runs later, on the loop,
-  // and may destroy this object.
+  // A job's completion callback. It receives 0 on success, ETIMEDOUT after a timeout, or the errno
+  // of a failed thread creation. It runs later, on the event loop, and may destroy the Errands
+  // object.
   using Done = std::function<void(int error)>;
   void Push(std::function<void()> work, Done done);
 
-  // Like Push(), but calls `take` with an Error and the result of `work`, which is empty on error.
+  // Runs `work` on another thread, and then calls `take(error, result)` on the event loop. `result`
+  // is the return value of `work`, or a default-constructed value if the job timed out or could not
+  // start.
   template <typename Work, typename Take>
   void Ask(Work work, Take take) {
     using Result = decltype(work());
@@ -66,8 +69,9 @@ class Errands {
   const uint64_t patience_ms_;
   const size_t stack_bytes_;
   std::deque<Job> jobs_;
-  std::shared_ptr<Desk> desk_;    // the state shared with the thread; null if none is running
-  Handle<uv_async_t> has_ended_;  // open while `desk_` is set
+  std::shared_ptr<Desk> desk_;  // the state shared with the thread; null if none is running
+  // Wakes the event loop when the job's thread finishes. It is open while `desk_` is set.
+  Handle<uv_async_t> has_ended_;
   bool is_first_running_ = false;
   bool is_closed_ = false;
   Timer timer_;

@@ -8,8 +8,9 @@
 
 namespace muster::runtime {
 
-// An RAII wrapper for a libuv handle. libuv uses a handle until the end of the loop iteration in
-// which it is closed. The wrapper keeps it on the heap, so its owner can be destroyed at any time.
+// An RAII wrapper for a libuv handle. libuv uses a handle's memory until the end of the loop
+// iteration in which the handle is closed. That memory is therefore on the heap and is freed by the
+// close callback, so the wrapper can be destroyed at any time on the loop's thread.
 template <typename Raw>
 class Handle {
  public:
@@ -19,8 +20,9 @@ class Handle {
   // If the handle is still open, the loop must run one more iteration to free it.
   ~Handle() { Close(); }
 
-  // Calls `init`, such as uv_timer_init, and returns its error. Callbacks find `owner` in the field
-  // `data`, which is null after Close.
+  // Initializes the handle with `init`, such as uv_timer_init, and returns 0 or a libuv error code.
+  // The handle must not be open. Callbacks find `owner` in the libuv handle's `data` field, which
+  // is null after Close().
   template <typename Init, typename... Arguments>
   int Open(void* owner, Init init, uv_loop_t* loop, Arguments... arguments) {
     auto block = std::make_unique<Block>();

@@ -17,10 +17,12 @@
 
 namespace muster::runtime {
 
-// Runs blocking work on a thread of its own, one job at a time. So a job that hangs holds up only
-// the jobs behind it. The thread starts with the first job, and sleeps while there is none.
+// Runs blocking jobs, one at a time, on a dedicated thread. A job that hangs therefore delays only
+// this worker's later jobs, and not the event loop. The thread starts with the first job; if it
+// cannot be created, Push() runs the job synchronously.
 //
-// An idle worker has no handle: it does not keep the loop alive. Destroy it only when it is idle.
+// An idle worker holds no libuv handle, so it does not keep the event loop alive. Destroy a worker
+// only when is_idle() is true.
 class Worker {
  public:
   // A job's priority. Urgent jobs run first, and jobs of equal priority run in FIFO order.
@@ -29,12 +31,14 @@ class Worker {
   explicit Worker(uv_loop_t* loop) : loop_(loop) {}
   ~Worker();
 
-  // `work` runs on the thread. Then `done` runs on the loop, in the order in which the jobs ended.
+  // Queues `work` for the worker's thread. Afterwards, `done` runs on the event loop. The `done`
+  // callbacks run in the order in which their jobs finished.
   void Push(std::function<void()> work, std::function<void()> done, Rank rank = kNormal);
   bool is_idle() const { return open_jobs_ == 0; }
 
-  // Yields to the queued urgent jobs by running them. Long jobs should call it periodically. It
-  // does nothing within an urgent job, or on another thread.
+  // Runs the queued kUrgent jobs from within the current job. A long job should call this
+  // periodically, so that it does not delay urgent ones. It does nothing unless called from a
+  // kNormal job.
   static void GiveWay();
 
  private:
@@ -56,7 +60,8 @@ class Worker {
   std::condition_variable wake_;
   std::array<std::deque<Job>, 2> waiting_;  // one job queue per priority (Rank)
   std::vector<Job> ended_;
-  Handle<uv_async_t> has_ended_;  // closed while the worker is idle
+  // Wakes the event loop when a job finishes. It is closed while the worker is idle.
+  Handle<uv_async_t> has_ended_;
   bool is_over_ = false;
 };
 

@@ -15,13 +15,15 @@
 
 namespace muster::runtime {
 
-// A child process in its own session. Its process group is killed if the parent exits first. It
-// inherits no descriptors that the parent opened, except its standard streams.
+// Runs a child process in its own session. The child's process group is killed if the parent exits
+// first. The child inherits no descriptors that the parent opened, except its standard streams.
+// Call Start() again only after the previous `done` callback has been called.
 //
-// A helper thread spawns and reaps the child, so the loop never blocks on loading an executable.
-// The thread uses vfork(), because fork() would wait for any thread that hangs in a page fault,
-// while holding the locks of malloc(). The parent's memory is copied only if the parent is not
-// dumpable (PR_SET_DUMPABLE).
+// A helper thread spawns and reaps the child, so the event loop never blocks on loading an
+// executable. The thread uses vfork(), because fork() holds the locks of malloc() while it waits
+// for any thread that hangs in a page fault, which would block the loop too. If the parent is not
+// dumpable (PR_SET_DUMPABLE), the thread uses _Fork() instead: the child must briefly become
+// dumpable to set its OOM score, and with shared memory that would also affect the parent.
 class Child {
  public:
   // The parameters for spawning a process.
@@ -29,16 +31,20 @@ class Child {
     std::string path;
     std::vector<std::string> arguments;  // the first is the program's name
     std::vector<std::string> environment;
-    // The descriptors for stdin, stdout and stderr, which this class takes over and closes. The
-    // last two may be equal.
+    // The descriptors for the child's stdin, stdout and stderr, which Child takes over and closes.
+    // stdout and stderr may use one descriptor.
     std::array<int, 3> streams = {-1, -1, -1};
-    int error = 0;  // the errno, if the caller could not open a stream
+    // The errno if the caller could not open one of `streams`. If it is not 0, nothing is spawned,
+    // and the value is reported as End::start_error.
+    int error = 0;
     // If true, the child's whole session is killed when any signal terminates the child.
     bool kills_orphans = false;
   };
   // The exit status of a process, or the reason why it did not start.
   struct End {
-    int start_error = 0;  // the errno, if the program never began; ECANCELED after Kill()
+    // The errno if the program could not be started, ECANCELED if Kill() was called while it was
+    // starting, and 0 otherwise.
+    int start_error = 0;
     std::optional<Error> fault = {};  // a problem with the executable that explains `start_error`
     int exit_code = 0;
     int signal = 0;
@@ -48,15 +54,17 @@ class Child {
   // Spawns the process. `done` runs later, on the loop, and may start the next child or destroy
   // this object.
   void Start(uv_loop_t* loop, Order order, Done done);
-  // Kills the child's session before `done` runs, even if the program is still being loaded. It
-  // does nothing once the child has exited, so background processes that it left keep running.
+  // Kills all processes in the child's session, even if the executable is still being loaded. The
+  // `done` callback of Start() runs afterwards. If the child has already exited, this does nothing,
+  // so its background processes keep running.
   void Kill();
-  // Kills the sessions of all children now. Call it before an execve() or an exit that does not
-  // wait for them.
+  // Immediately kills the sessions of all Child objects. Call it before this process calls
+  // execve(), or exits without waiting for its children.
   static void KillAll();
-  // Reaps the children that were killed before an execve(). Call it before the first Start().
+  // Reaps the children that the previous binary killed before it restarted this process with
+  // execve(), so that they do not remain zombies. Call it before the first Start().
   static void ReapInherited();
-  // Whether `process` is this child, or was started by it.
+  // Returns whether `process` is the running child or one of its descendants.
   bool Includes(pid_t process) const;
 
  private:

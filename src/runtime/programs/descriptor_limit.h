@@ -3,8 +3,9 @@
 #include <cstddef>
 #include <functional>
 
-// The soft limit of file descriptors. The agent raises it only for itself: a program that uses
-// select() breaks with descriptors above 1023, and some programs close each possible one.
+// Manages the soft limit on open file descriptors (RLIMIT_NOFILE). The agent raises its own limit,
+// but restores the original one for child processes. With a high limit, programs that use select()
+// break on descriptors above 1023, and programs that close every possible descriptor start slowly.
 
 namespace muster::runtime {
 

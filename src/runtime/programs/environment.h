@@ -8,12 +8,12 @@
 
 namespace muster::runtime {
 
-// All variables of this process, as NAME=VALUE.
+// Returns all environment variables of this process, as NAME=VALUE.
 std::vector<std::string> WholeEnvironment();
 
-// Returns the environment for handlers, health checks and other user commands. It omits a
-// MUSTER_DATASTORE that contains a password, because many programs print their environment when
-// they fail. A command still gets the variable if one of its `words` names it.
+// Returns the environment for a handler, health check or other user command whose command line is
+// `words`. MUSTER_DATASTORE is omitted if it contains a password, because many programs print their
+// environment when they fail. The variable is kept if its name occurs in `words`.
 std::vector<std::string> EnvironmentOfCommand(const std::vector<std::string>& words);
 
 // Returns whether EnvironmentOfCommand() withholds MUSTER_DATASTORE from the command `words`.

@@ -11,8 +11,9 @@
 
 namespace muster::runtime {
 
-// Sends messages such as "READY=1" to systemd, as sd_notify(3) does, but never blocks. While the
-// queue of systemd is full, the messages wait here, in order.
+// Sends messages such as "READY=1" to systemd, as sd_notify(3) does, but never blocks. While
+// systemd's socket is full, this object queues the messages and retries them in order, so the
+// caller must keep the object alive and the event loop running.
 class NotifySocket {
  public:
   // `name` has the format of $NOTIFY_SOCKET, where a leading '@' means an abstract socket. If it is
@@ -23,7 +24,8 @@ class NotifySocket {
   // Returns $NOTIFY_SOCKET, or an empty string if there is no service manager.
   static std::string NameOfManager();
 
-  // Sends `text` with the descriptors in `files`, and takes ownership of them.
+  // Sends `text` to systemd with the descriptors in `files` attached. This object closes the
+  // descriptors once the message is sent or discarded.
   void Send(std::string text, std::vector<int> files = {});
   // Discards all unsent messages.
   void Close();
@@ -40,7 +42,8 @@ class NotifySocket {
 
   const std::string name_;
   std::deque<Message> waiting_;
-  Timer retry_;  // active while messages wait
+  // Retries sending periodically while `waiting_` is not empty.
+  Timer retry_;
 };
 
 }  // namespace muster::runtime

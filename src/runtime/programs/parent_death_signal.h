@@ -4,11 +4,13 @@
 
 namespace muster::runtime {
 
-// Lets the kernel send a signal to a child when this process ends, even by SIGKILL. Unlike
-// PR_SET_PDEATHSIG, it reaches a whole process group, and a child that has changed its user.
+// Makes the kernel signal a child when this process ends, even by SIGKILL. Unlike PR_SET_PDEATHSIG,
+// this works for an entire process group, and for a child that has changed its user. Call Open() in
+// the parent and Tie() in the child, and keep this object alive while the child runs.
 //
-// It is a pipe with O_ASYNC, of which only this process has the ends. When the first end closes,
-// the kernel signals the owner of the other one (fcntl(2), F_SETOWN and F_SETSIG).
+// The mechanism is a pipe with O_ASYNC, whose two ends only this process holds. When the process
+// exits, the kernel closes one end first, and signals the recipient that is registered for the
+// other end (see F_SETOWN and F_SETSIG in fcntl(2)).
 class ParentDeathSignal {
  public:
   ParentDeathSignal() = default;
@@ -18,9 +20,10 @@ class ParentDeathSignal {
 
   // Creates the pipe; call it before forking. Returns 0 or an errno.
   int Open(int signal);
-  // Sets the signal's recipient: a process ID, or a negated process group ID. The child must call
-  // this itself, between fork and exec, because the parent could be killed before it does so.
-  void SetTarget(pid_t target) const;
+  // Sets the signal's recipient: a process ID, or a negated process group ID. Call it in the child,
+  // between fork and exec. A call in the parent would leave the child running if the parent were
+  // killed between the fork and that call.
+  void Tie(pid_t target) const;
   // Closes the pipe without sending the signal.
   void Release();
 

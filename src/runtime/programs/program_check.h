@@ -7,7 +7,7 @@
 
 namespace muster::runtime {
 
-// What a shell returns for a program that it cannot find, and for one that it cannot run.
+// The exit codes with which a shell reports that a program was not found, or is not executable.
 inline constexpr int kProgramNotFound = 127;
 inline constexpr int kProgramNotRunnable = 126;
 
