@@ -14,8 +14,9 @@ namespace muster::api {
 // is libcurl's error text, which is the only way to tell some TLS failures apart.
 Error TransferError(CURLcode code, int system_error, std::string_view detail);
 
-// How far a request got before it timed out: the host name was not resolved (kNothing), the
-// connection was not established (kAddress), or the response did not arrive (kAgent).
+// How far a request got before it timed out. With kNothing, the host name was not resolved. With
+// kAddress, the name was resolved, but no connection was established. With kAgent, the client
+// connected, but received no complete response.
 enum class Reached : uint8_t { kNothing, kAddress, kAgent };
 Error TimeoutError(Reached reached, Duration timeout);
 

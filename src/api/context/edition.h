@@ -10,9 +10,9 @@
 
 namespace muster::api {
 
-// A cached response: the result of a read request at one moment. Clients that send the same request
-// share it, so it is built and stored only once. It is built incrementally, and callers must call
-// Step until that returns true before they use the result.
+// A cached response: the result of a read request at one moment. Clients that send identical
+// requests share one Edition, so the response is built and stored only once. It is built
+// incrementally: callers must call Step() until it returns true before they use the result.
 struct Edition {
   // Builds a small part of the response. Returns true if the response is complete.
   bool Step();
@@ -20,18 +20,19 @@ struct Edition {
   void Finish(Reply answer, uint64_t tag);
   // Returns whether the request's If-None-Match header matches the ETag of this response.
   bool MatchesIfNoneMatch(const Request& request) const;
-  // Returns the response, with status 304 if the client already has it.
+  // Returns the cached response. Its status is 304 (Not Modified) if the If-None-Match header of
+  // `request` matches the response's ETag.
   Reply ReplyTo(const Request& request) const;
 
-  uint64_t version = 0;  // the version of the member or service list
-  // The function that Step calls to build the response. It returns true after its last step, and is
-  // then set to null.
+  uint64_t version = 0;  // the version of the member or service list that the response shows
+  // The function that Step() calls to build the next part of the response. It returns true when the
+  // response is complete, and Step() then sets this field to null.
   std::function<bool(Edition&)> work;
-  // The following fields are valid only when the response is complete.
+  // `reply`, `items` and `news` are valid only after Step() has returned true.
   Reply reply;
-  absl::Cord items;  // the JSON items of a list, separated by commas
-  // A digest of the content, excluding measured values such as round-trip times. Blocking reads
-  // wake up when the digest changes.
+  absl::Cord items;  // the listed items as comma-separated JSON, without the enclosing brackets
+  // A hash of the response's content, excluding measured values such as round-trip times. Blocking
+  // reads (long polls) return when this hash changes.
   uint64_t news = 0;
 };
 
@@ -41,8 +42,9 @@ class Editor {
  public:
   virtual ~Editor() = default;
   // Returns a response for the current state, reusing the previous response if it is still valid.
-  // The result may outlive this object. `reader` is null for a background rebuild, which may omit
-  // changes that do not increase the list's version.
+  // The result may outlive this object. `reader` is the client's request, or null if the cache is
+  // refreshing itself in the background. In that case, the response may omit changes that do not
+  // increase the list's version, such as a member's health score.
   virtual std::shared_ptr<Edition> Current(const Request* reader) = 0;
   // Returns the approximate size of the data that is cached for the next response.
   virtual size_t bytes() const = 0;

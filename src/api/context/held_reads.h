@@ -10,18 +10,20 @@
 
 namespace muster::api {
 
-// Delays read requests while the list that they need is still being synchronized. This protects
-// clients that ignore the warning on an incomplete list. The backend and the timers must outlive
-// this object, and the owner must call End before destroying it.
+// Delays requests for a list, such as the member or service list, while the agent is still fetching
+// that list from its peers. An immediate response would be incomplete, and some clients ignore the
+// warning that says so. The backend and the timers must outlive this object, and the owner must
+// call End() before destroying it.
 class HeldReads {
  public:
-  // How often to check whether a list has been synchronized. Polling is necessary because no event
-  // reports the end of synchronization.
+  // How often to check whether the delayed requests can resume. Polling is necessary because no
+  // event reports that the agent has finished synchronizing a list with its peers.
   static constexpr Duration kLookEvery = Duration::Millis(5);
 
   HeldReads(const Backend* backend, Timers* timers) : backend_(*backend), timers_(*timers) {}
 
-  // Calls `go_on` when `list` is no longer being synchronized, or when `until` has passed.
+  // Delays one request. Calls `go_on` once the agent is no longer synchronizing `list` with its
+  // peers, or at the deadline `until`, whichever comes first.
   void Add(standing::List list, TimePoint until, std::function<void()> go_on);
   // Resumes all waiting requests immediately.
   void End();

@@ -23,8 +23,9 @@ class LazyAnswer : public ByteSource {
   LazyAnswer(const LazyAnswer&) = delete;
   LazyAnswer& operator=(const LazyAnswer&) = delete;
 
-  // Sends a space as a keepalive if the client is waiting for data. Overrides of Beat and End must
-  // not modify the list of responses in progress (`open_`).
+  // Sends a space character as a keepalive if the client is waiting for data. The server calls
+  // Beat() and End() while it iterates over the responses in progress (`open_`), so overrides must
+  // not modify that list.
   virtual void Beat();
   // Ends the response early, because the server is stopping.
   virtual void End() = 0;
@@ -37,9 +38,11 @@ class LazyAnswer : public ByteSource {
   virtual std::string NextPiece() = 0;
   // Returns true if NextPiece will never return more data.
   virtual bool is_complete() const = 0;
-  // Subclasses must call this when a new piece is available or the response has become complete.
+  // Resumes sending if the connection is waiting for data. Subclasses must call this when
+  // NextPiece() has new data or the response has become complete.
   void Wake();
-  // Returns null if the client has disconnected.
+  // Returns the HTTP exchange that this response belongs to, or null if the client has
+  // disconnected.
   std::shared_ptr<Exchange> exchange() const { return exchange_.lock(); }
   // Removes this response from the list of responses in progress (`open_`).
   void Unlist();
@@ -49,8 +52,10 @@ class LazyAnswer : public ByteSource {
   List::iterator position_;
   std::weak_ptr<Exchange> exchange_;
   std::string piece_;
-  size_t taken_ = 0;      // the number of bytes of `piece_` that have been read
-  bool is_idle_ = false;  // Read ran out of data, so the connection waits for Exchange::Wake
+  size_t taken_ = 0;  // the number of bytes of `piece_` that have been read
+  // True if the last Read() ran out of data. The connection then does not call Read() again until
+  // Exchange::Wake() is called.
+  bool is_idle_ = false;
 };
 
 }  // namespace muster::api

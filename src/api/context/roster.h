@@ -21,7 +21,8 @@ class Roster {
  public:
   struct Block {
     std::vector<Listed> members;  // never empty
-    uint64_t key = 0;             // a digest of these members' data, used as the cache key
+    // A hash of the data in `members`. It is the cache key for the JSON of this block.
+    uint64_t key = 0;
   };
 
   // `backend` must remain valid until the last call to Step.
@@ -42,13 +43,17 @@ class Roster {
 // becomes stale.
 class Rosters {
  public:
-  // How long the round-trip times in a snapshot count as current.
+  // The maximum age of a cached member snapshot for requests that need current round-trip times.
   static constexpr Duration kRoundTripsFor = Duration::Seconds(1);
 
-  // Which data must be current for the cached snapshot to be reused.
+  // Specifies how fresh the cached member snapshot must be for Current() to reuse it.
   enum class Need : uint8_t {
-    kVersion,  // the list version; other data, such as health, may be kRoundTripsFor old
-    kAll,      // also data that does not affect the list version, such as health
+    // The snapshot must have the member list's current version, and be younger than kRoundTripsFor.
+    kVersion,
+    // Like kVersion, but data that can change without a new list version, such as health scores,
+    // must also be unchanged.
+    kAll,
+    // Like kAll, but the snapshot may have any age, so its round-trip times may be outdated.
     kAllButRoundTrips
   };
 
@@ -70,8 +75,9 @@ class Rosters {
   TimePoint made_;
 };
 
-// Returns a hash of the member's entry in the member list; blocking reads wake up when it changes.
-// It excludes the health score and the round-trip time. `shown` is the member's display name.
+// Returns a hash of the member's entry in the member list, excluding the health score and the
+// round-trip time. Blocking reads (long polls) return when this hash changes. `shown` is the
+// member's display name.
 uint64_t NewsOf(const Backend& backend, const core::MemberView& member, std::string_view shown);
 // Returns the hash for the member's ETag. It combines `news`, the result of NewsOf(), with the
 // health score and with whether a round-trip time is known.

@@ -19,9 +19,10 @@ namespace muster::api {
 // The list that a request reads. Each list has its own version counter.
 enum class Subject : uint8_t { kMembers, kServices };
 
-// The response cache entry for one path and query string. It records which versions had the same
-// content as the latest response, so that a blocking read can keep waiting through unrelated
-// changes.
+// The response cache entry for one path and query string. It records which versions of the member
+// or service list produced the content of the latest response, so that a blocking read (long poll)
+// can keep waiting through changes that do not affect its result. Use Topics::Find() to get an
+// entry.
 class Topic {
  public:
   Topic(Subject subject, std::unique_ptr<Editor> editor)
@@ -33,8 +34,8 @@ class Topic {
 
  private:
   friend class Topics;
-  // The maximum number of list versions in `same_at_`. A blocking read from an older version
-  // returns even if the content has not changed.
+  // The maximum number of list versions that `same_at_` remembers. A blocking read that passes a
+  // forgotten version returns even if its result has not changed.
   static constexpr size_t kVersionsMax = 1024;
 
   bool WasTheSameAt(uint64_t version) const;
@@ -42,16 +43,18 @@ class Topic {
   Subject subject_;
   std::unique_ptr<Editor> editor_;
   std::shared_ptr<Edition> latest_;
-  // The versions whose responses had the same content digest as `latest_`, in ascending order. A
-  // range would be wrong, because data can change and change back between two responses.
+  // The list versions whose responses had the same content as `latest_`, in ascending order. They
+  // are not stored as a range, because the content may have been different at an intermediate
+  // version for which no response was built.
   std::vector<uint64_t> same_at_;
   TimePoint used_;
   bool is_looking_ = false;
 };
 
-// The response cache for member and service lists. After either list changes, the owner must call
-// LookAtAll, which rebuilds each entry (Topic) that has blocking reads, and wakes those reads only
-// if the content has changed.
+// The response cache for the member and service lists, which lets clients with identical requests
+// share one response. After either list changes, the owner must call LookAtAll(). That rebuilds
+// each entry (Topic) on which blocking reads (long polls) are waiting, and wakes those reads if the
+// content has changed.
 class Topics {
  public:
   // Cache entries that no request is using are retained up to this total size and idle time.
@@ -66,15 +69,18 @@ class Topics {
   // the entry has to be created.
   std::shared_ptr<Topic> Find(const std::string& key, Subject subject,
                               const std::function<std::unique_ptr<Editor>()>& make);
-  // Returns false if a client that last read version `index` may have missed a change.
+  // Returns whether the response for `topic` is known to be unchanged for a client that last read
+  // it at list version `index`.
   bool IsUpToDate(const Topic& topic, uint64_t index) const;
-  // Records a complete response, and wakes the blocking reads for which the content has changed.
+  // Stores the complete response `edition` as the latest one of `topic`, and wakes the blocking
+  // reads whose clients do not have that content yet.
   void Publish(Topic& topic, const std::shared_ptr<Edition>& edition);
   // Rebuilds the response in the background if it is outdated and blocking reads are waiting.
   void Look(const std::shared_ptr<Topic>& topic);
-  // Refreshes all cache entries in use (see Look). If the service list has a new warning that it
-  // may be stale, also wakes all blocking reads of services. If `is_heartbeat` is true, an
-  // unchanged warning wakes those reads too.
+  // Calls Look() for every cache entry that is in use. If the agent has a new warning that its
+  // service list may be stale, also wakes all blocking reads of services. The periodic timer passes
+  // `is_heartbeat` to wake those reads even if the warning is not new: a warning does not change
+  // the list's version, so a client can miss one that appears between two requests.
   void LookAtAll(bool is_heartbeat);
   void Clear();
   size_t size() const { return topics_.size(); }

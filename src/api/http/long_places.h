@@ -19,9 +19,10 @@ bool IsLong(const Request& request);
 // Returns the number of open long-lived requests at which new ones from this caller are rejected.
 size_t MaxLongRequestsFor(const Limits& limits, Caller caller);
 
-// Slots for long-lived requests, shared by all listeners. So that remote clients cannot lock out
-// local ones, a twelfth of the slots is reserved for the agent's user and root, and another twelfth
-// for any user of the Unix socket. Each successful Take must be paired with a Release.
+// Limits the number of concurrent long-lived requests (see IsLong) across all listeners; each
+// request occupies one slot. So that remote clients cannot lock out local ones, a twelfth of the
+// slots is reserved for the agent's user and root, and another twelfth for any user of the Unix
+// socket. Each successful Take() must be paired with a Release().
 class LongPlaces {
  public:
   // `limits` must outlive this object.

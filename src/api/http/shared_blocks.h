@@ -19,7 +19,9 @@ class SharedBlocks {
   size_t size() const { return blocks_->size(); }
 
  private:
-  // Each key is a view of its value. The map is shared because the Cords can outlive this object.
+  // Indexes the text blocks by content: each key points into the string that its value refers to. A
+  // block removes itself from the map when it is freed, which can happen after this object is
+  // destroyed, so the blocks share ownership of the map.
   using Blocks = LookupMap<std::string_view, std::weak_ptr<const std::string>>;
   std::shared_ptr<Blocks> blocks_ = std::make_shared<Blocks>();
 };

@@ -17,7 +17,8 @@ namespace muster::api {
 template <typename Value>
 using InSteps = std::function<std::optional<Value>()>;
 
-// Past zone outages. They are not stored, so they are reconstructed from the event history.
+// Past zone outages, in which all live members of a zone failed at about the same time. The agent
+// does not store outages, so FindZoneLosses() reconstructs them from the event history.
 struct ZoneLosses {
   std::vector<LostZone> losses;
   std::map<std::string, size_t> by_event;  // maps `member.failed` event ids to indexes in `losses`
@@ -27,8 +28,9 @@ struct ZoneLosses {
 // FindZoneLosses.
 bool HasFailureInZone(const std::vector<EventAnswer>& events);
 
-// Finds zone outages by replaying the history of the member list. `events` must cover all members
-// up to the present. `members` and `status` describe the current state.
+// Finds past zone outages by replaying membership events. `events` must be in chronological order,
+// must not be filtered by member, and must extend to the present. `members` is the current member
+// list, and `status` is the agent's current status.
 ZoneLosses FindZoneLosses(const std::vector<EventAnswer>& events,
                           const std::vector<MemberAnswer>& members, const StatusAnswer& status);
 // The incremental form of FindZoneLosses. `next_member` must return one member per call, and then

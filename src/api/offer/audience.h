@@ -15,15 +15,15 @@
 
 namespace muster::api {
 
-// Selects the target members of a query. It works incrementally, so that a large cluster does not
-// block the event loop. A member that is not up is selected only by its exact name or id, or by
-// AllExceptLeft().
+// Selects the members that a query is addressed to. It works incrementally, so that a large cluster
+// does not block the event loop: the caller must call Step() until it returns true or fails. A
+// member that is not up is selected only by its exact name or id, or by AllExceptLeft().
 class Audience {
  public:
   // Selects all members that have not left the cluster.
   static Audience AllExceptLeft();
-  // Selects the members that match all `tags` and at least one name, id or glob in `members`,
-  // unless that list is empty. Returns kInvalidArgument if a filter is invalid.
+  // Selects the members that match all filters in `tags`. If `members` is not empty, a member must
+  // also match one of its names, ids or globs. Returns kInvalidArgument if a filter is invalid.
   static absl::StatusOr<Audience> Of(const std::vector<std::string>& tags,
                                      const std::vector<std::string>& members);
 
@@ -41,7 +41,7 @@ class Audience {
   TagFilter tags_;
   std::vector<Pattern> globs_;
   std::vector<std::string> names_;
-  size_t looked_up_ = 0;  // the number of `names_` that have been resolved
+  size_t looked_up_ = 0;  // how many entries of `names_` have been resolved to host ids
   std::set<HostId> named_;
   std::optional<MemberWalk> walk_;
   std::string words_;  // describes the filters in error messages

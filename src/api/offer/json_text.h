@@ -15,8 +15,8 @@ void AppendJson(const std::string& text, std::string* out);
 
 inline void AppendJson(bool value, std::string* out) { *out += value ? "true" : "false"; }
 
-// Appends a struct as a JSON object. Its fields must be strings, booleans or nested structs with
-// such fields, and may be optional (IfSet).
+// Appends a struct to `out` as a JSON object. Each field must be a string, a boolean or a struct
+// that follows this rule, and may be optional (IfSet).
 template <HasFields T>
 void AppendJson(T& value, std::string* out) {
   *out += '{';

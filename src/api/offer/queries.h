@@ -2,7 +2,7 @@
 
 #include "src/member/model/queries.h"  // IWYU pragma: export
 
-// Imports the model's query types into the namespace `api`.
+// Makes the query types of the namespace `model` available in the namespace `api`.
 
 namespace muster::api {
 

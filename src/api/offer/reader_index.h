@@ -21,15 +21,16 @@ class ReaderIndex {
 
   void Add(EventReader* reader, const EventFilter& filter);
   void Remove(EventReader* reader, const EventFilter& filter);
-  // Visits every reader whose filter matches `event`. It may also visit other readers, and may
-  // visit a reader twice.
+  // Calls `visit` for every reader whose filter matches `event`. It may also visit readers that do
+  // not match, and may visit a reader twice, so the caller must still apply each reader's filter.
   void Find(const StreamEvent& event, const Visit& visit) const;
 
  private:
   using ByPrefix = std::map<std::string, std::set<EventReader*>, std::less<>>;
   static void FindByName(const ByPrefix& readers, std::string_view name, const Visit& visit);
 
-  std::map<std::string, ByPrefix, std::less<>> by_type_;  // the key "" stands for all event types
+  // The readers by event type and then by name prefix. The type "" holds the readers of all types.
+  std::map<std::string, ByPrefix, std::less<>> by_type_;
 };
 
 }  // namespace muster::api

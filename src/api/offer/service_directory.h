@@ -3,7 +3,7 @@
 #include "src/api/schema/service_key.h"          // IWYU pragma: export
 #include "src/member/model/service_directory.h"  // IWYU pragma: export
 
-// Imports the model's service types into the namespace `api`.
+// Makes the service types of the namespace `model` available in the namespace `api`.
 
 namespace muster::api {
 

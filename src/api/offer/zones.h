@@ -16,8 +16,8 @@ using MemberVisit = std::function<void(const core::MemberView&)>;
 ZoneCensus CountZones(const Backend& backend, const StatusView& status,
                       const MemberVisit& visit = nullptr);
 
-// Returns false if no member has failed, or if this agent cannot detect a zone outage because its
-// own network is down.
+// A cheap test of whether it is worth searching for zone outages. Returns false if no member has
+// failed, or if this agent cannot observe other zones because its own network is down.
 bool MayHaveLostZones(const Backend& backend, const StatusView& status);
 
 // Returns the current zone outages, sorted by zone. The result is empty while this agent is

@@ -15,8 +15,9 @@ namespace muster::api {
 // Validates a user event from a request, and converts it into the form that the core sends.
 absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event);
 
-// Decodes the payload of a query or query response from the JSON field `payload` (`text`) or
-// `payload_base64`. Fails if both fields are set, or if the payload is malformed or too large.
+// Returns the payload of a query or query response. `text` and `base64` are the JSON fields
+// `payload` and `payload_base64`. Fails if the request has both fields, or if the payload is
+// malformed or too large.
 absl::StatusOr<std::string> QueryPayloadOf(IfSet<std::string> text,
                                            const IfSet<std::string>& base64);
 

@@ -10,15 +10,15 @@ namespace muster::api {
 
 // The current usage of one resource limit. The metrics export it, and `muster doctor` checks it.
 struct LimitUse {
-  const char* name;   // the label in the metrics
+  const char* name;   // identifies the limit in metric labels, such as "retained_keys"
   const char* words;  // the unit in messages, such as "cursors" in "9 of 10 cursors"
   size_t used;
   size_t max;
   const char* remedy;  // the suggested fix; empty if reaching the limit is harmless
 };
 
-// Returns the usage of the limits that can be reached gradually, or through the actions of other
-// hosts.
+// Returns the current usage of the limits that an operator could reach without noticing, because
+// usage grows slowly or depends on other hosts. Examples are the numbers of cursors and members.
 std::vector<LimitUse> LimitUses(const Context& context);
 
 // Returns the `muster doctor` check of resource limits. The check fails if a limit with a suggested

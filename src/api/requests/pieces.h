@@ -11,17 +11,19 @@
 #include "src/api/context/edition.h"
 #include "src/base/lookup_map.h"
 
-// List responses are serialized in pieces. Each response reuses the unchanged pieces of the
-// previous one, so a change costs only the time and memory of one piece.
+// The JSON of a member or service list is built from cached fragments, called pieces. Each response
+// reuses the unchanged pieces of the previous response, so a change to one item requires
+// serializing only the piece that contains it.
 
 namespace muster::api {
 
 // The serialized JSON of consecutive list items.
 struct Piece {
-  absl::Cord text;  // each item is preceded by a comma
+  absl::Cord text;  // the items' JSON, with a comma before each item
   size_t count = 0;
-  // The digests for waking blocking reads (`news`) and for the ETag (`tag`). They are sums over the
-  // items, so that the total does not depend on the piece boundaries.
+  // Two hashes of the items: a change of `news` wakes blocking reads (long polls), and `tag` goes
+  // into the ETag. Each is a sum of per-item hashes, so that the total for a list does not depend
+  // on how the list is divided into pieces.
   uint64_t news = 0;
   uint64_t tag = 0;
   // Keeps alive the object whose address is in the cache key, so that the address is not reused.
@@ -31,20 +33,23 @@ struct Piece {
 // A cache of serialized list fragments. Each key is a digest of the fragment's source data.
 using Pieces = LookupMap<uint64_t, Piece>;
 
-// Assembles one list response from cached and new pieces. For each piece, the caller tries Reuse;
-// if that fails, it calls Add for each item and then Close. Finish must be the last call.
+// Assembles one list response from JSON fragments (pieces), so that unchanged items are not
+// serialized again. For each piece, the caller must first try Reuse(). If that returns false, it
+// must call Add() for each item, and then Close(). Finish() must be the last call.
 class PieceWriter {
  public:
   // `kept` caches the JSON fragments (pieces) of the previous response. Finish replaces its
   // contents with the fragments of the new response.
   explicit PieceWriter(std::shared_ptr<Pieces> kept) : kept_(std::move(kept)) {}
 
-  // Appends the cached piece for `key`. Returns false if there is none, or if it has more than
-  // `items_max` items.
+  // Appends the cached JSON fragment for `key` to the response. Returns false if no fragment is
+  // cached, or if it has more than `items_max` items.
   bool Reuse(uint64_t key, size_t items_max = SIZE_MAX);
-  // Adds an item to the piece that is being built.
+  // Adds one list item to the JSON fragment that is being built. `news` and `tag` are the item's
+  // hashes for waking blocking reads and for the ETag, respectively.
   void Add(std::string_view json, uint64_t news, uint64_t tag);
-  // Completes the piece that is being built, and caches it under `key`.
+  // Completes the JSON fragment that Add() has built, appends it to the response, and caches it
+  // under `key`. If `key` is derived from an object's address, pass that object as `source`.
   void Close(uint64_t key, std::shared_ptr<const void> source = nullptr);
   size_t count() const { return all_.count + open_.count; }
   // Returns all items as one piece, without the leading comma. Items added since the last Close are
@@ -62,8 +67,8 @@ class PieceWriter {
   std::string open_text_;
 };
 
-// Estimates the memory used by `pieces` and by `last`, the response built from them, which may be
-// null.
+// Estimates the combined memory use of the cached JSON fragments in `pieces` and of the latest
+// response, `last`. `last` may be null.
 size_t KeptBytes(const Pieces& pieces, const Edition* last);
 
 }  // namespace muster::api

@@ -21,6 +21,7 @@
 namespace muster::api {
 
 // Parses the `timeout` of a query. If `text` is null, returns the default for the cluster's size.
+// An invalid timeout is reported with the error code `code`.
 absl::StatusOr<Duration> ParseQueryTimeout(const Context& context, const std::string* text,
                                            const ErrorCode& code);
 
@@ -37,7 +38,9 @@ class QueryRun : public LazyAnswer {
     std::string name;
     std::string payload;
     Duration timeout;
-    bool is_stream = false;  // send each result as a line on arrival, not one object at the end
+    // If true, each member's result is sent as a JSON line when it arrives. Otherwise, all results
+    // are sent in one JSON object when the query ends.
+    bool is_stream = false;
   };
 
   // Starts the query, and responds to `call` asynchronously. The query is cancelled when the HTTP
@@ -52,8 +55,9 @@ class QueryRun : public LazyAnswer {
 
   // Returns the JSON for one member's result, which arrived at time `at`.
   virtual Json RowJson(const Listed& member, core::QueryResult result, TimePoint at) = 0;
-  // Returns the enclosing JSON object, with an empty list under `rows_key()` where the results go.
-  // It is called again after the last RowJson, for the fields that follow that list.
+  // Returns the top-level JSON object of the response, with an empty list under `rows_key()` in
+  // place of the results. It is called again after the last RowJson(), so the fields that follow
+  // that list can contain totals.
   virtual Json FrameJson() const = 0;
   virtual std::string rows_key() const = 0;
   // Called when the query starts. `members` is the number of selected members, and `up` is how many
@@ -64,7 +68,8 @@ class QueryRun : public LazyAnswer {
   const Backend& backend() const { return backend_; }
   const Order& order() const { return order_; }
   TimePoint began() const { return began_; }
-  // Returns a warning if the member list was possibly stale at the end or the start of the query.
+  // Returns the agent's warning that its member list may be stale, if it had one when the query
+  // started or ended. The query may then have missed some members.
   IfSet<std::string> warning() const;
 
  private:
@@ -94,7 +99,7 @@ class QueryRun : public LazyAnswer {
   std::vector<Result> results_;  // one result for each entry of `members_`
   // The host id of each queried member and its index in `members_`, sorted by host id.
   std::vector<std::pair<HostId, uint32_t>> asked_;
-  std::deque<uint32_t> unsent_;  // indexes of results not yet streamed
+  std::deque<uint32_t> unsent_;  // the indexes in `results_` that are waiting to be streamed
   size_t parts_ = 0;             // counts the calls to NextPartOfObject
   Stage stage_ = Stage::kAsking;
   TimePoint began_;

@@ -7,7 +7,7 @@
 
 namespace muster::errors {
 
-// The request is invalid, or exceeds a limit.
+// Errors for a request that is invalid or exceeds a limit.
 inline constexpr ErrorCode kBadHttp{"bad_http", Kind::kInvalidArgument};
 inline constexpr ErrorCode kAmbiguousService{"ambiguous_service", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kBadParameter{"bad_parameter", Kind::kInvalidArgument};
@@ -18,7 +18,7 @@ inline constexpr ErrorCode kWrongMethod{"wrong_method", Kind::kUnimplemented};
 inline constexpr ErrorCode kTooManyRequests{"too_many_requests", Kind::kResourceExhausted};
 inline constexpr ErrorCode kTooMuchWork{"too_much_work", Kind::kUnavailable};
 
-// The caller is not authenticated or not authorized.
+// Errors for a caller that is not authenticated or not authorized.
 inline constexpr ErrorCode kBadToken{"bad_token", Kind::kPermissionDenied};
 inline constexpr ErrorCode kNeedsRight{"needs_right", Kind::kPermissionDenied};
 inline constexpr ErrorCode kForeignOrigin{"foreign_origin", Kind::kPermissionDenied};
@@ -33,7 +33,7 @@ inline constexpr ErrorCode kNoSuchCursor{"no_such_cursor", Kind::kNotFound};
 inline constexpr ErrorCode kCursorInUse{"cursor_in_use", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kListInDoubt{"list_in_doubt", Kind::kUnavailable};
 
-// Errors in the API server.
+// Errors in setting up the API server's tokens, TLS or socket.
 inline constexpr ErrorCode kBadTokenFile{"bad_token_file", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadCertificate{"bad_certificate", Kind::kInvalidArgument};
 inline constexpr ErrorCode kTlsLibraryMissing{"tls_library_missing", Kind::kFailedPrecondition};

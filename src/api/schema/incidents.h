@@ -7,6 +7,8 @@
 
 namespace muster::api {
 
+// One item of GET /v1/incidents: a group of related events, such as the simultaneous failure of
+// several members. `by` lists the members that reported the incident.
 struct IncidentAnswer {
   std::string began;
   TextOrNull ended;

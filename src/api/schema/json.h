@@ -2,7 +2,8 @@
 
 #include "src/model/json.h"  // IWYU pragma: export
 
-// Imports the model's JSON helpers, so that the API and the state files use the same encoding.
+// Makes the JSON helpers of the namespace `model` available in the namespace `api`, so that API
+// bodies are encoded like the agent's state files.
 
 namespace muster::api {
 

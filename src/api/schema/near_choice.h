@@ -10,8 +10,9 @@
 namespace muster::api {
 
 // Implements zone affinity (`near`) for service lists, `muster feed`, `muster owner` and DNS. It
-// selects the instances in the local zone, or those of all zones if fewer than `minimum` are local.
-// Use one object per service, after all other filters. It does not allocate.
+// selects the instances in the local zone, or the instances of all zones if fewer than `minimum`
+// are local. Use one object per service, and count only the instances that pass the request's other
+// filters. The class does not allocate memory.
 class NearChoice {
  public:
   static constexpr size_t kMinimumMax = 1000;
@@ -33,7 +34,8 @@ class NearChoice {
   size_t near_ = 0;
 };
 
-// Applies zone affinity (NearChoice) separately to each service in a list of instances.
+// Applies zone affinity (a preference for the local zone; see NearChoice) separately to each
+// service in a list of instances. The caller must Add() all instances before it reads the results.
 class NearServices {
  public:
   NearServices(std::string own_zone, size_t minimum)

@@ -2,7 +2,8 @@
 
 #include "src/model/service_key.h"  // IWYU pragma: export
 
-// Imports the model's service identifiers, so that the API and the commands follow the same rules.
+// Makes the parsing and validation of service identifiers available in the namespace `api`, so that
+// the HTTP API and the command-line client accept identical input.
 
 namespace muster::api {
 

@@ -18,70 +18,87 @@ using model::kMemberFailed;
 using model::kMemberLeft;
 using model::kServiceRemoved;
 
-// The reasons why an instance on an unreachable member is still offered to load balancers, in
-// ServicesAnswer::kept.
+// The values of `reason` in ServicesAnswer::kept. They explain why an instance on an unreachable
+// member is still offered to load balancers: it has accepted a test connection (kServerAccepts), or
+// the first test connection is still in progress (kServerIsAsked).
 inline constexpr char kServerAccepts[] = "it accepts connections";
 inline constexpr char kServerIsAsked[] = "it is being asked";
 
+// One service instance, as the API reports it.
 struct ServiceAnswer {
-  std::string service;  // its name
+  std::string service;  // the name of the service, such as "web"
   MemberReference member;
-  std::string address;  // IP:PORT of the program
-  std::string status;   // up, draining, down, unknown
-  std::string reason;   // why it is down
+  std::string address;  // the IP:PORT at which clients reach the instance
+  std::string status;   // "up", "draining", "down" or "unknown"
+  // Why the instance is down, in maintenance, or listed in ServicesAnswer::kept; otherwise empty.
+  std::string reason;
   std::string since;
   StringMap tags;
-  std::string json;              // the JSON that was read
-  IfSet<std::string> zone = {};  // of its member
-  IfSet<int64_t> weight = {};    // for balancers
-  IfSet<bool> failing = {};      // it is down on a live member, and was not stopped
+  // The JSON text that a client parsed this struct from, including unknown fields. It is filled in
+  // by ReadJson(), and is not itself an API field.
+  std::string json;
+  IfSet<std::string> zone = {};  // the zone of the member that runs the instance
+  IfSet<int64_t> weight = {};    // the instance's load balancing weight
+  // True if the instance is down although its member is up and it was not stopped deliberately.
+  IfSet<bool> failing = {};
   MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone, weight, failing)
 };
 
-// A notification about this host. With notices=1, it is sent on the connection that holds a service
-// registration.
+// Tells an application that its host is isolated or was evicted from the cluster. It is sent on the
+// connection that keeps a service registered, if that request had the parameter notices=1.
 struct HostNotice {
-  std::string notice;  // one of the two below
+  std::string notice;  // either kHostIsIsolated or kHostIsEvicted
   MUSTER_JSON_FIELDS(notice)
 };
 inline constexpr char kHostIsIsolated[] = "isolated";
 inline constexpr char kHostIsEvicted[] = "evicted";
 
-// The result of zone affinity (`near`) for a service list.
+// Reports how the parameter `near`, which prefers instances in the agent's own zone, was applied to
+// a service list.
 struct NearAnswer {
-  std::string zone;                     // of this agent; empty: it has none
-  std::vector<std::string> everywhere;  // services with too few near instances: all zones count
+  std::string zone;  // the zone of this agent; empty if it has none
+  // The services whose instances are listed from all zones, because too few are in this agent's
+  // zone.
+  std::vector<std::string> everywhere;
   MUSTER_JSON_FIELDS(zone, everywhere)
 };
 
 struct ServicesAnswer {
   uint64_t version = 0;
   std::vector<ServiceAnswer> services;
-  IfSet<std::string> warning;  // why the list may be wrong
-  // Further servers for balancers, whose members are missing. If it is there, a balancer can use
-  // the answer in spite of a warning.
+  IfSet<std::string> warning;  // why the service list may be stale
+  // Additional instances that load balancers should keep using although their members are
+  // unreachable. If this field is present, a load balancer can use the response despite `warning`.
   IfSet<std::vector<ServiceAnswer>> kept = {};
   IfSet<NearAnswer> near = {};
-  IfSet<std::string> local_zone = {};  // only with usable=1
-  IfSet<bool> keep_last = {};          // only with usable=1
+  // The zone of this agent; set only if the request has usable=1.
+  IfSet<std::string> local_zone = {};
+  // True if the client should keep using its previous service list, because this list is
+  // incomplete, or is empty and possibly stale. It is set only if the request has usable=1.
+  IfSet<bool> keep_last = {};
   MUSTER_JSON_FIELDS(version, services, warning, kept, near, local_zone, keep_last)
 };
 
 // The body of PUT /v1/services/{name}:{port}. An omitted field keeps its current or default value.
 struct ServiceRequest {
   IfSet<StringMap> tags;
-  IfSet<std::string> check;                  // tcp, http:/PATH, https:/PATH, or a URL
-  IfSet<std::string> every;                  // a duration
-  IfSet<std::string> status;                 // up, draining, down; only without a check
-  IfSet<std::string> reason;                 // why it is down
-  IfSet<std::string> address = {};           // an IP of its own; empty: that of this host
-  IfSet<std::string> check_host = {};        // for the Host header and the certificate
-  IfSet<std::string> check_ca = {};          // certificates to trust, as PEM text
-  IfSet<bool> check_insecure = {};           // accept any certificate
-  IfSet<std::string> check_status = {};      // such as "200"
-  IfSet<std::string> check_timeout = {};     // a duration
-  IfSet<int64_t> weight = {};                // 1 to 256
-  IfSet<std::string> deregister_after = {};  // a duration; empty: never
+  IfSet<std::string> check;   // the health check, such as "tcp", "http:/PATH" or a URL
+  IfSet<std::string> every;   // the health check interval, such as "2s"
+  IfSet<std::string> status;  // "up", "draining" or "down"; allowed only without a health check
+  IfSet<std::string> reason;  // why the service is down; allowed only with the status "down"
+  // The IP address of the service. An empty string selects the address of this host.
+  IfSet<std::string> address = {};
+  // The Host header of the health check, and the name that the server's certificate must match.
+  IfSet<std::string> check_host = {};
+  IfSet<std::string> check_ca = {};  // the CA certificates that the health check trusts, as PEM
+  IfSet<bool> check_insecure = {};   // if true, the health check accepts any TLS certificate
+  // The HTTP status that the health check requires, such as "200".
+  IfSet<std::string> check_status = {};
+  IfSet<std::string> check_timeout = {};  // the timeout of the health check, such as "30s"
+  IfSet<int64_t> weight = {};             // the load balancing weight, from 1 to 256
+  // The service is deregistered once it has been down for this duration. An empty string means
+  // never.
+  IfSet<std::string> deregister_after = {};
   MUSTER_JSON_FIELDS(tags, check, every, status, reason, address, check_host, check_ca,
                      check_insecure, check_status, check_timeout, weight, deregister_after)
 };
@@ -96,28 +113,38 @@ struct OwnServicesAnswer {
   MUSTER_JSON_FIELDS(services)
 };
 
-// Which member, or which instance of a service, owns a key.
+// The response to GET /v1/owner/{name}: the member or service instance that a shard key is assigned
+// to.
 struct OwnerAnswer {
   std::string key;
-  std::optional<MemberReference> member;  // null: there is nobody to own it
-  TextOrNull address;                     // of the instance; null: members were asked for
+  std::optional<MemberReference> member;  // the owner; null if no member or instance is eligible
+  TextOrNull address;  // the owning instance's IP:PORT; null if the request names no service
   int64_t candidates = 0;
-  int64_t peers = 0, agreeing = 0;  // as in the status
-  int64_t settled_ms = 0;           // since the last change of the candidates
-  IfSet<bool> hears_nobody = {};    // as in the status
+  // `peers` counts the members from which this agent has recently received a message. `agreeing`
+  // excludes the peers whose member list has differed from this agent's for 15 seconds.
+  int64_t peers = 0, agreeing = 0;
+  int64_t settled_ms = 0;  // how long the set of eligible owners has been unchanged
+  // True if this agent expects other members, but is not receiving messages from any member.
+  IfSet<bool> hears_nobody = {};
   IfSet<std::string> warning;
-  IfSet<bool> near = {};  // if that was asked for: the candidates are those of the own zone
+  // True if only owners in this agent's zone were considered. It is set only if the request has the
+  // parameter `near` or `near_min`.
+  IfSet<bool> near = {};
   MUSTER_JSON_FIELDS(key, member, address, candidates, peers, agreeing, settled_ms, hears_nobody,
                      warning, near)
 };
 
+// The largest value of the parameter `count` in GET /v1/owners/{name}.
 inline constexpr size_t kOwnersMax = 64;
 
 struct KeyOwner {
   MemberReference member;
-  std::string address;  // IP:PORT of the instance; without `service`, that of the member
+  // The IP:PORT of the owning service instance, or of the member if the request names no service.
+  std::string address;
   IfSet<std::string> zone = {};
-  std::string json = {};  // the JSON that was read
+  // The JSON text that a client parsed this struct from, including unknown fields. It is filled in
+  // by ReadJson(), and is not itself an API field.
+  std::string json = {};
   MUSTER_JSON_FIELDS(member, address, zone)
 };
 

@@ -4,8 +4,9 @@
 
 #include "src/base/time.h"
 
-// kWaitMax and kReachabilityMax are the longest timeouts that a request may specify. Commands
-// reduce a longer --timeout to the applicable limit.
+// kWaitMax is the longest timeout that a blocking read or a query may specify, and kReachabilityMax
+// is the longest for a reachability test. They are defined here because the commands must also keep
+// their requests within these limits.
 
 namespace muster::api {
 

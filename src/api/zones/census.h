@@ -13,13 +13,13 @@
 namespace muster::api {
 
 // A zone outage: the zone has no live member, and its last two or more members failed at about the
-// same time. The strings are not escaped.
+// same time. The caller must escape the strings before printing them on a terminal.
 struct LostZone {
   std::string zone;
   size_t members = 0;                 // the number of members that failed together
   int64_t first_us = 0, last_us = 0;  // the Unix times of the first and the last failure
   bool is_silent = false;             // none of the failed hosts responds at all
-  std::string what;                   // such as "zone ams: all 3 members failed"
+  std::string what;                   // a summary, such as "zone ams: all 3 members failed"
   std::string why;  // the likely cause, such as "its network link or its power may be down"
   std::string remedy;
 
@@ -35,8 +35,9 @@ class ZoneCensus {
  public:
   ZoneCensus(std::string_view own_zone, Duration tolerance);
 
-  // Counts one member. `status` and `reason` are the strings of MemberAnswer. Members with an empty
-  // `zone` are never part of an outage, because they may be in different locations.
+  // Counts one member. `status` and `reason` have the values of the MemberAnswer fields with these
+  // names, and `since_us` is the Unix time at which the member entered that status. Members with an
+  // empty `zone` are never part of an outage, because they may be in different locations.
   void Add(std::string_view zone, std::string_view status, std::string_view reason,
            int64_t since_us);
 
@@ -56,7 +57,8 @@ class ZoneCensus {
   };
   struct Zone {
     size_t up = 0;
-    size_t absent = 0;          // members in announced downtime, or overdue from that downtime
+    // The number of members that have announced downtime (`muster away`) and have not returned.
+    size_t absent = 0;
     int64_t last_spoke_us = 0;  // when a member last announced a leave or downtime
     std::vector<Failure> failures;
   };
@@ -66,7 +68,7 @@ class ZoneCensus {
 
   std::string own_zone_;
   int64_t together_us_;  // failures within this interval count as one outage
-  size_t far_up_ = 0;    // live members outside the local zone
+  size_t far_up_ = 0;    // the number of live members outside this agent's zone
   size_t up_without_zone_ = 0;
   std::map<std::string, Zone, std::less<>> zones_;
 };
