@@ -9,8 +9,8 @@
 
 namespace muster::cli {
 
-// These functions build the command lines that error messages suggest. Such a line must work as
-// typed, and must not contain secrets, because errors end up in logs.
+// These functions build the command lines that error messages suggest. A suggested line must work
+// when it is pasted into a shell, and must not contain secrets, because errors end up in logs.
 
 // Joins the words into a command line, with shell quoting where necessary.
 std::string ShellCommandLine(const std::vector<std::string>& words);

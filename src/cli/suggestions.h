@@ -15,7 +15,7 @@ struct Suggestion {
 
 struct Suggestions {
   std::vector<Suggestion> found;
-  bool takes_file = true;  // if nothing is found, the shell may offer the names of files
+  bool takes_file = true;  // if true and `found` is empty, the shell may complete file names
 };
 
 // Returns the completions for the last of `words`, which is a command line without the program

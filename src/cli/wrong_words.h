@@ -12,7 +12,8 @@ namespace muster::cli {
 
 // Suggests a correction for a command line that the parser has rejected. If `args` uses the syntax
 // of Serf, Consul, systemctl, kubectl or docker, returns a failure that suggests the equivalent
-// Muster command line, or the command's help if `accepts` rejects that line. No command is run.
+// Muster command line. `accepts` must report whether a line would parse; if the equivalent would
+// not, the failure suggests the command's --help instead. No command is run.
 std::optional<Failure> CorrectWrongWords(
     const std::vector<std::string>& args, const std::vector<CommandDef>& commands,
     const std::vector<OptionDef>& globals,

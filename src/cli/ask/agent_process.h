@@ -5,7 +5,8 @@
 
 namespace muster::cli {
 
-// Waits for the exit of an agent on this host. Create it while the agent still serves its API.
+// Lets a command wait until the agent process on this host has exited. The constructor identifies
+// the process through the agent's Unix socket, so create this object before stopping the agent.
 class AgentProcess {
  public:
   explicit AgentProcess(Context& context);

@@ -12,14 +12,15 @@
 
 namespace muster::cli {
 
-// --timeout limits how long members may take to respond. The agent gets this much additional time
-// to deliver the results.
+// How long a query command may run beyond --timeout. Members may use all of --timeout to respond,
+// so the agent needs additional time to deliver their results.
 inline constexpr Duration kQueryOvertime = Duration::Seconds(5);
 
 // Returns how long members may take to respond, based on --timeout or else on the cluster's size.
 Result<Duration> EffectiveQueryTimeout(Context& context);
 
-// Maps each unsuccessful result, such as "no_handler", to the names of the members that had it.
+// The names of the members that did not respond successfully to a query, grouped by their result,
+// such as "no_handler".
 using Unanswered = std::map<std::string, std::vector<std::string>>;
 
 // Returns kOk if all queried members responded. Otherwise returns a failure that names the members

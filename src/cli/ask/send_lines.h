@@ -10,7 +10,7 @@ namespace muster::cli {
 // The options of `muster send NAME - --lines`.
 struct SendLinesOptions {
   std::string name;
-  std::string key;       // the event key for all events; may be empty
+  std::string key;       // the value of --key, which is set on every event; may be empty
   bool is_text = false;  // strip a byte order mark, and accept CRLF line endings
 };
 

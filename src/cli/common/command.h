@@ -27,7 +27,8 @@ namespace muster::cli {
 
 // The text of a command's help and man page.
 struct CommandText {
-  const char* name;       // "presence list": the command `list` in the group `presence`
+  // The full name of the command, including its group if it has one, such as "keys list".
+  const char* name;
   const char* arguments;  // the usage synopsis, such as "[NAME-GLOB]"
   const char* summary;    // a one-line description of the command
   const char* examples;   // example invocations, as complete lines indented by two spaces
@@ -48,17 +49,21 @@ Failure BadValue(const char* flag, const std::string& value, const std::string& 
 // Parses KEY=VALUE arguments into tags. Fails if a key is repeated.
 Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words);
 
-// Prints a hint if `glob` looks like a subcommand: `muster members list` is valid, but selects the
-// members named 'list'. Call this when a list turns out to be empty.
+// Prints a hint if the name pattern `glob` looks like a subcommand. For example,
+// `muster members list` is valid, but selects the members named "list". Call this when `glob` has
+// matched nothing.
 void NoteIfVerb(Output& output, const std::string& command, const std::string& glob);
 
 // Where an option's value can come from, besides the command line.
 enum class Layers { kNone, kEnvironment, kEnvironmentAndFile };
 
-// Defines an option once. Its flag, environment variable (MUSTER_NAME), key in the config file
-// (name), help line and suggestions come from here.
+// The definition of one command-line option. The option's flag, environment variable, config file
+// key, help line and shell completion are all derived from it, so they stay consistent. The
+// variable that `target` points to must stay valid while options are parsed.
 struct OptionDef {
-  std::string flags;  // such as "-o,--output"; a name without dashes is a positional argument
+  // The short and long flags, such as "-o,--output". A name without leading dashes defines a
+  // positional argument.
+  std::string flags;
   std::string value;  // the value's name in the help text; empty for a boolean flag
   std::string help;
   // Receives the option's value. If the flag is repeated, a vector gets all values, and any other
@@ -91,16 +96,17 @@ inline OptionDef AddingUp(OptionDef def) {
 
 // Locates the agent, and returns a client for it.
 using Connect = std::function<Result<api::Client>()>;
-// Sends a GET request for shell completion. Returns the response body, or an empty string unless
-// the agent responds promptly. A non-empty `agent` or `token_file` overrides the global flag.
+// Sends a GET request for shell completion. Returns the response body, or an empty string if the
+// agent does not respond promptly. If not empty, `agent` and `token_file` override the values of
+// --agent and --token-file.
 using Peek = std::function<std::string(const std::string& agent, const std::string& token_file,
                                        const std::string& path)>;
 // Shows progress on a terminal. Each line replaces the previous one, and an empty line clears it.
 // The function may be null.
 using ProgressLine = std::function<void(std::string_view line)>;
 
-// The command environment for commands that start without a connection to the agent. They reach the
-// outside world through these fields, so that tests can substitute fakes.
+// The dependencies of a command that starts without a connection to the agent. The command prints,
+// connects and starts an agent through these fields, so that tests can substitute fakes.
 struct Outside {
   Output& output;
   Connect connect;
@@ -126,8 +132,9 @@ struct CommandDef {
       run = [work](Outside& outside) { return Conclude(outside.output, work(outside)); };
     }
   }
-  // Defines a command with options. The targets of `options_in` must point into `values_in`, which
-  // `work` receives as its second argument.
+  // Defines a command with options. The `target` of each option must point into `*values_in`, which
+  // the command's implementation, `work`, receives as its second argument. If `check_in` is not
+  // null, it validates the parsed values first.
   template <typename Values, typename Work>
   CommandDef(const CommandText& text_in, const std::shared_ptr<Values>& values_in,
              std::vector<OptionDef> options_in, Work work,
@@ -151,9 +158,10 @@ struct CommandDef {
     const auto* const pointer = std::any_cast<std::shared_ptr<Values>>(&values);
     return pointer != nullptr ? pointer->get() : nullptr;
   }
-  // Returns "presence" for "presence list", or an empty string if the command has no group.
+  // Returns the group of a subcommand, such as "keys" for "keys list", or an empty string if the
+  // command has no group.
   std::string group() const;
-  std::string word() const;  // returns "list" for "presence list"
+  std::string word() const;  // returns the name's last word, such as "list" for "keys list"
 
   CommandText text;
   const char* topic = "";  // the heading under which `muster --help` lists the command
@@ -169,7 +177,7 @@ struct CommandDef {
   // otherwise. The unused function is null.
   std::function<ExitCode(Context&)> ask;
   std::function<ExitCode(Outside&)> run;
-  bool has_addresses = false;  // the command supports -o address
+  bool has_addresses = false;  // the command supports the output format `-o address`
   bool keeps_signals = false;  // the command handles SIGINT itself
   // If true, the command starts even if no agent is running, and calls Transport::Connect() itself.
   bool waits_for_agent = false;

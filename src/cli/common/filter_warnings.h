@@ -12,7 +12,8 @@
 
 namespace muster::cli {
 
-// Warns about each filter that can never match. An empty `glob` is no filter.
+// Prints a warning for the name pattern `glob` and for each filter in `tags` if it can never match.
+// `names` specifies what kind of name `glob` applies to. Empty filters are skipped.
 void WarnOfFilters(Output& output, filters::Names names, std::string_view glob,
                    const std::vector<std::string>& tags = {});
 // Warns if `member`, which is an exact name, id or address, can never match a member.

@@ -9,7 +9,8 @@
 
 namespace muster::cli {
 
-// The zone affinity flags --near and --near-min, which `services`, `feed` and `owner` share.
+// The flags --near and --near-min, which make `muster services`, `muster feed` and `muster owner`
+// prefer instances in the local zone (zone affinity).
 struct NearOptions {
   bool is_asked = false;
   std::optional<int64_t> minimum = {};
@@ -17,10 +18,11 @@ struct NearOptions {
   // Adds --near and --near-min to a command. This object must live as long as the command.
   void AddTo(CommandDef* command);
   std::optional<Failure> Check() const;
-  // Returns how many instances must be up for only the local zone to be used, or 0 if zone affinity
-  // is off.
+  // Returns how many instances must be up in the local zone for other zones to be excluded, or 0 if
+  // neither --near nor --near-min was given.
   int64_t effective_minimum() const { return minimum.value_or(is_asked ? 1 : 0); }
-  // Returns the value of the API parameter `near_min`, or an empty string if neither flag is given.
+  // Returns the value for the API parameter `near_min`, or an empty string if neither --near nor
+  // --near-min was given.
   std::string parameter() const;
 };
 

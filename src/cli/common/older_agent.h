@@ -13,9 +13,9 @@ struct SentRequest {
   std::string_view body;
 };
 
-// Returns the value of the API parameter `negation`: "1" if a tag filter is negated, otherwise
-// empty. The parameter makes an agent before 0.14.0 reject the request, instead of silently
-// matching nothing.
+// Returns the value for the API parameter `negation`: "1" if a tag filter is negated (KEY!=VALUE or
+// !KEY), and otherwise an empty string. Agents before 0.14.0 do not support negation and would
+// silently match nothing. They reject unknown parameters, so this one turns that into an error.
 std::string NegationParameter(const std::vector<std::string>& tags);
 
 // If the request failed because the agent at `url` is too old for it, returns a failure that names

@@ -24,21 +24,22 @@ class FlapFilter {
   static constexpr Duration kFallsWithin = Duration::Seconds(60);
   // An instance stops counting as flapping when it has been up for this long.
   static constexpr Duration kSteadyAfter = Duration::Seconds(30);
-  // While no instance is up, a flapping one stays listed for this time after it went down.
+  // If no instance is up, a flapping instance stays in the load balancer's list for this long after
+  // it went down.
   static constexpr Duration kGoneAfter = Duration::Seconds(10);
 
   struct Choice {
     std::vector<Instance> listed;
     std::vector<Instance> began_to_flap;
   };
-  // Selects the stable instances that are up. If there are none, falls back to flapping instances
-  // that are up, and then to flapping instances from the previous result. `instances` must contain
-  // every instance that is up or draining. If `by_service` is true, each service falls back
-  // separately.
+  // Returns the instances that should get traffic: those that are up and not flapping. If there are
+  // none, falls back to flapping instances that are up, and then to previously selected flapping
+  // instances that went down within kGoneAfter. `instances` must contain every instance that is up
+  // or draining. If `by_service` is true, the fallback is decided separately for each service.
   Choice Choose(TimePoint now, std::vector<Instance> instances, bool by_service = false);
 
-  // Returns whether `instance` was down at the last Choose(), which may still have selected it as a
-  // fallback.
+  // Returns whether `instance` was down at the last call to Choose(). This can be true for a
+  // selected instance, because Choose() briefly keeps a flapping instance if no other one is up.
   bool IsDown(const Instance& instance) const {
     const auto found = records_.find(KeyOf(instance));
     return found != records_.end() && !found->second.is_up;
@@ -57,8 +58,9 @@ class FlapFilter {
     Instance instance;
     bool is_up = false;
     bool flaps = false;
-    bool may_stay = false;  // the last Choose() selected the instance, so it can be a fallback
-    TimePoint since;        // when `is_up` last changed
+    // True if the last Choose() selected the instance. Only then may it stay selected while down.
+    bool may_stay = false;
+    TimePoint since;  // when `is_up` last changed
     std::deque<TimePoint> falls;
   };
   using Key = std::pair<std::string, Address>;

@@ -8,8 +8,9 @@
 
 namespace muster::cli {
 
-// The member list for `muster feed exec:COMMAND`. While the agent's list may be stale, members that
-// fail or are missing still count as up, so that a network fault cannot empty a list of hosts.
+// A copy of the member list, as input for the command of `muster feed exec:COMMAND`. While the
+// agent warns that its list may be stale, members that fail or disappear still count as up, so that
+// a network fault cannot empty the generated configuration. Call Update() before each use.
 class MemberList {
  public:
   // Refreshes the member list from the agent. The full list is downloaded only if it has changed.
@@ -20,8 +21,8 @@ class MemberList {
 
   const Members& list() const { return list_; }
   bool IsUp(const Member& member) const { return !down_.contains(member.id); }
-  // Returns whether Update has ever received a complete member list. A restarted agent's list can
-  // lack members, which Update then copies from the previous list.
+  // Returns whether Update() has ever received a complete member list. After an agent restarts, its
+  // list can be incomplete until it has reconnected to its former peers.
   bool is_complete() const { return is_complete_; }
 
  private:

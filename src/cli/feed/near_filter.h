@@ -12,14 +12,16 @@ namespace muster::cli {
 // result, so that it can report when traffic leaves or returns to the local zone.
 class NearFilter {
  public:
-  // Removes the instances in other zones from `all` and `counted`, for each service with at least
-  // `minimum` local instances in `counted`. `counted` has the instances for the output file, and
-  // `all` also has the draining ones. Returns messages for the user about what has changed.
+  // Restricts each service to `own_zone` if `counted` has at least `minimum` instances of it that
+  // are up in that zone. `counted` holds the instances for the output file, and `all` can also hold
+  // draining ones; the instances of other zones are removed from both vectors. Returns a message
+  // for each service that has started or stopped using other zones.
   std::vector<std::string> Choose(const std::string& own_zone, size_t minimum,
                                   std::vector<Instance>* all, std::vector<Instance>* counted);
 
  private:
-  std::vector<std::string> everywhere_;  // the services that currently use all zones, sorted
+  // The sorted names of the services that use all zones, because too few local instances are up.
+  std::vector<std::string> everywhere_;
 };
 
 }  // namespace muster::cli

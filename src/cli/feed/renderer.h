@@ -10,8 +10,9 @@
 
 namespace muster::cli {
 
-// Runs the program of `muster feed exec:COMMAND`, caches its output, and retries failures with
-// backoff. `context` and `options` must outlive this object.
+// Runs the user's command for `muster feed exec:COMMAND`, which turns JSON into the text of the
+// output file. It caches the result to avoid needless runs, and retries failures with backoff.
+// `context` and `options` must outlive this object.
 class Renderer {
  public:
   Renderer(Context& context, const FeedOptions& options, std::string command)

@@ -12,10 +12,11 @@
 namespace muster::cli {
 
 struct RendererInput {
-  // The command's input. It is sorted and has no timestamps, so unchanged state gives identical
-  // text.
+  // The standard input for the command of `muster feed exec:COMMAND`. It is sorted and has no
+  // timestamps, so the text changes, and the command runs again, only if the data has changed.
   std::string json;
-  std::string warning;  // names the tags that were omitted; empty if there are none
+  // A warning about tags that were omitted because they contain unsafe characters; may be empty.
+  std::string warning;
 };
 
 // Builds the input of `exec:COMMAND`, as documented in src/manual/feed-programs.md. `listed`

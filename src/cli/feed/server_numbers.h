@@ -9,16 +9,16 @@
 
 namespace muster::cli {
 
-// Assigns stable server numbers, starting at 1, to the addresses in an HAProxy backend. HAProxy
-// hashes clients to these numbers, so even an absent address keeps its number until another address
-// needs it.
+// Assigns stable server numbers, starting at 1, to the addresses in one HAProxy backend. Hash-based
+// balancing maps clients to these numbers, so renumbering would move clients to other servers. An
+// address that leaves the backend therefore keeps its number until another address needs it.
 class ServerNumbers {
  public:
   // Returns how many server slots, including spares, an HAProxy backend needs for `instances`.
   static size_t SlotsFor(size_t instances);
 
-  // Assigns `number` to `address`, replacing its previous holder. Ignores a number that is out of
-  // range.
+  // Assigns the server number `number` to `address`. Any other address with that number loses it.
+  // Does nothing unless `number` is between 1 and 1,000,000.
   void Set(const Address& address, size_t number);
   // Assigns a server number to each address in `present` that does not have one yet.
   void Assign(const std::vector<Address>& present);

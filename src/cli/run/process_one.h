@@ -10,8 +10,9 @@ namespace muster::cli {
 // starting any thread.
 void LeaveProcessOne();
 
-// Sets $LISTEN_PID and $WATCHDOG_PID to this process if they name `parent`. Call it after a fork,
-// so that the child may use systemd's activated sockets and watchdog.
+// Sets $LISTEN_PID and $WATCHDOG_PID to the id of this process if their value is `parent`. Call it
+// in the child after a fork, because systemd's activated sockets and watchdog apply only to the
+// process that these variables name.
 void TakeOverFromParent(pid_t parent);
 
 }  // namespace muster::cli

@@ -9,7 +9,8 @@
 
 namespace muster::cli {
 
-// A snapshot of one process and its descendants, with the facts that decide how to stop it.
+// A snapshot of one process and its descendants, read from /proc. `muster run` uses it to decide
+// which processes of an application to signal, and in which order.
 struct ProcessTree {
   enum class PortUse : uint8_t { kNone, kConnected, kListening };
 
@@ -23,9 +24,10 @@ struct ProcessTree {
   pid_t id = 0;
   std::string name = {};
   PortUse port = PortUse::kNone;  // how the process uses the service's port
-  uint64_t ignored = 0;
-  uint64_t handled = 0;
-  // The process is neither in the session of `muster run` nor in that of the supervised command.
+  uint64_t ignored = 0;           // the signals that the process ignores, as bits of MaskOf()
+  uint64_t handled = 0;  // the signals that the process catches or blocks, as bits of MaskOf()
+  // True if the process has detached like a daemon: it is neither in the POSIX session of
+  // `muster run` nor in a session that the supervised command leads.
   bool is_detached = false;
   // The process is in the process group of `muster run`, so Ctrl-C reaches it.
   bool shares_terminal = true;
@@ -36,8 +38,9 @@ struct ProcessTree {
 
 using ProcessTrees = std::vector<ProcessTree>;
 
-// Reads the children of this process from /proc. Without /proc, the result is empty.
-// `is_socket_activated` means that `port` can be open even if no descendant is listening on it.
+// Reads the descendants of this process from /proc; without /proc, the result is empty. `command`
+// is the supervised process, and `port` is its service's port. `is_socket_activated` means that
+// systemd opened the port, so an open port does not prove that a descendant is listening.
 ProcessTrees ReadChildProcesses(pid_t command, uint16_t port, bool is_socket_activated);
 
 }  // namespace muster::cli

@@ -10,10 +10,10 @@
 
 #include "src/base/time.h"
 
-// The reaper is the process between `muster run` and its command. It adopts and stops the
-// application's orphans. As a separate process, it survives a SIGKILL of `muster run`, and never
-// adopts the orphans of a health check. `muster run` and the reaper exchange ReaperRequest and
-// ReaperReport messages over a socket pair.
+// The reaper is a child process of `muster run`, and the parent of the supervised command. It
+// adopts and stops the application's orphaned processes. It is a separate process so that it
+// survives a SIGKILL of `muster run`, and never adopts the orphans of a health check. `muster run`
+// and the reaper exchange ReaperRequest and ReaperReport messages over a socket pair.
 
 namespace muster::cli {
 
@@ -23,21 +23,25 @@ struct Application {
   sigset_t blocked = {};  // the command's initial signal mask
   uint16_t port = 0;
   bool is_socket_activated = false;  // the command inherits a socket that is bound to `port`
-  int stop_signal = SIGTERM;         // sent if the command or `muster run` crashes
-  Duration stop_timeout = {};        // how long other processes may outlive the command
-  std::string notify_socket = {};    // the command's $NOTIFY_SOCKET; inherited if empty
+  // The signal that stops the application if `muster run` or the reaper process dies.
+  int stop_signal = SIGTERM;
+  // How long the application's other processes may run after the command has exited, before they
+  // get SIGKILL.
+  Duration stop_timeout = {};
+  std::string notify_socket = {};  // the command's $NOTIFY_SOCKET; inherited if empty
   std::function<void(const std::string& line)> print = [](const std::string&) {};
 };
 
-// A message from `muster run` to the reaper. Only the first of kStop, kStopFromTerminal and
-// kStopAfterCrash has an effect. Closing the socket is equivalent to kStop.
+// A message from `muster run` to the reaper, its child process that supervises the application.
+// Once a stop has begun, further stop requests are ignored. Closing the socket is equivalent to
+// kStop.
 struct ReaperRequest {
   enum Kind : int32_t {
-    kForward,
-    kStop,
-    kStopFromTerminal,
-    kStopAfterCrash,
-    kDetach,  // the reaper exits, and leaves the application's remaining processes running
+    kForward,           // pass `signal` on to the application
+    kStop,              // stop the application with `signal`
+    kStopFromTerminal,  // like kStop, but the terminal has already signalled the process group
+    kStopAfterCrash,    // the command has failed; stop the processes that it left behind
+    kDetach,            // exit, and leave the application's remaining processes running
   };
   Kind kind = kForward;
   int32_t signal = 0;
@@ -47,16 +51,22 @@ struct ReaperRequest {
 // thereby closes the socket.
 struct ReaperReport {
   enum Kind : int32_t {
-    kStartFailed,  // `value` is the errno
-    kSupervising,  // `value` is the command's process id, or that of its replacement
-    kExited,       // `value` is the command's wait status; reply with a stop request or kDetach
+    kStartFailed,  // the command could not be started; `value` is the errno
+    // `value` is the id of the supervised process. That is the command at first. If the command is
+    // a wrapper script and a forwarded signal kills it, the server that it started takes its place.
+    kSupervising,
+    // The command has exited, and `value` is its wait status. `muster run` must reply with a stop
+    // request or with ReaperRequest::kDetach.
+    kExited,
   };
   Kind kind = kStartFailed;
   int32_t value = 0;
 };
 
-// Starts and supervises the application. Call it in a new child of `supervisor`, with all signals
-// blocked. They stay blocked, so that a signal to the whole group or cgroup spares the reaper.
+// Starts and supervises the application. `supervisor` is the `muster run` process, and `channel` is
+// the socket connected to it. Call this in a new child of `supervisor`, with all signals blocked.
+// The signals stay blocked, so that a signal to the process group or cgroup does not end the
+// reaper.
 [[noreturn]] void RunReaper(const Application& application, pid_t supervisor, int channel);
 
 }  // namespace muster::cli

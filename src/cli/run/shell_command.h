@@ -6,9 +6,10 @@
 
 namespace muster::cli {
 
-// Implements Process::RunShell. The command runs in its own session, so that all its processes can
-// be terminated. On a terminal it gets only its own process group, because it may need the
-// terminal. A signal that would terminate this process is first forwarded to the command, which has
+// Runs `command` with /bin/sh. Returns its exit code, or nullopt if it had to be terminated. The
+// command gets its own session, so that all its processes can be terminated together. If there is a
+// controlling terminal, it gets only its own process group, so that it can still prompt for a
+// password. A signal that would terminate this process is first forwarded to the command, which has
 // one second to exit.
 std::optional<int> RunShellCommand(const ShellCommand& command);
 

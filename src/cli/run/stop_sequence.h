@@ -26,19 +26,23 @@ class StopSequence {
   using Send = std::function<void(pid_t process, int signal)>;
   using Processes = std::vector<const ProcessTree*>;
 
-  // The time that a process gets to react to a signal that its parent may have forwarded.
+  // How long to wait before signalling a descendant of the command directly. Its parent may already
+  // have forwarded the stop signal, and a second signal could abort a graceful shutdown.
   static constexpr Duration kReactionTime = Duration::Millis(300);
 
-  // `commands` holds the process id of the running command, or the ids of the processes that
-  // replaced it, and must outlive this object. An orphan that does not use the service's port and
-  // may exit on its own, such as a logger, is signalled only after `finish_time`.
+  // `commands` holds the ids of the supervised processes, normally just the command of
+  // `muster run`. The set must outlive this object, and the caller must remove processes that exit.
+  // An orphan that does not use the service's port and may exit on its own, such as a logger, is
+  // signalled only after `finish_time`.
   StopSequence(const std::set<pid_t>* commands, int signal, Duration finish_time, Send send);
 
   void Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
   void Step(const ProcessTrees& trees, TimePoint now);
-  // Sends a further signal from the user to the processes that are being stopped now.
+  // Forwards a signal that arrives during the stop, such as a second SIGTERM, to the command and to
+  // the processes that are currently being stopped.
   void Forward(const ProcessTrees& trees, int signal) const;
-  // The processes that belong to the application. The pointers refer to `trees`.
+  // Returns the application's processes that are still running, except for detached daemons that
+  // are unrelated to the service's port. The pointers point into `trees`.
   Processes Remaining(const ProcessTrees& trees) const;
 
  private:
@@ -55,14 +59,16 @@ class StopSequence {
   const int signal_;
   const Duration finish_time_;
   const Send send_;
-  std::set<pid_t> initial_;   // processes that existed before their ancestor was signalled
+  // The processes that already existed when the stop began or when their ancestor was signalled. A
+  // newer process may be a cleanup job, so it gets time to finish.
+  std::set<pid_t> initial_;
   std::set<pid_t> servers_;   // processes that have used the service's port during the stop
   std::set<pid_t> wrappers_;  // ancestors of the processes in `servers_`, such as shell scripts
   std::set<pid_t> signalled_;
   std::map<pid_t, TimePoint> target_since_;
-  // True while the command is assumed to forward the stop signal to its descendants: it is an
-  // ancestor of a process that uses the service's port, and no such process has needed a direct
-  // signal.
+  // True while the command is assumed to forward the stop signal to its descendants. It is set if
+  // the command is a wrapper around a server (a process that uses the service's port), and cleared
+  // once this class has to signal a server or another wrapper directly.
   bool command_forwards_ = false;
 };
 

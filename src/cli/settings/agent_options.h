@@ -17,6 +17,7 @@
 
 namespace muster::cli {
 
+// The flags of `muster explain`, which describe the cluster size and network to assume.
 struct ExplainOptions {
   std::optional<int64_t> members = {};
   std::string loss = {};
@@ -27,13 +28,14 @@ struct ExplainOptions {
 struct SettingsOptions {
   agent::Config agent;
   std::string file = {};  // the file argument of `config check`
-  // If set, this collects the errors in the config file, for `config check`. All other commands
-  // fail on such an error.
+  // `muster config check` sets this to a list, which then collects all errors in the config file.
+  // Other commands leave it unset, and fail if the config file has an error.
   std::optional<std::vector<Failure>> problems = {};
   bool is_file_unread = false;  // the config file is unreadable, or is not TOML
-  // The config tables that lack a value because of an error, such as "[[handler]], number 2".
+  // The config tables in which a value could not be read, such as "[[handler]], number 2".
+  // `muster config check` suppresses follow-up errors about these tables.
   std::vector<std::string> unread_tables = {};
-  bool origin = false;  // set by `config show --origin`
+  bool origin = false;  // `config show --origin`: also print where each value comes from
   ExplainOptions explain = {};
 };
 
@@ -45,7 +47,8 @@ std::vector<OptionDef> AgentDefs(agent::Config* config, std::vector<OptionDef> o
 ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
                         const member::HostFacts& host);
 
-// Prints the options with their defaults, as a config file.
+// Implements `muster config show`: prints the agent's settings, including default values, in the
+// format of a config file.
 ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
                        const member::HostFacts& host);
 

@@ -6,8 +6,8 @@
 
 namespace muster::cli {
 
-// The drop-in directory of "muster.toml" is "muster.d". Its "*.toml" files add services and
-// handlers.
+// A config file such as "muster.toml" can have a drop-in directory, "muster.d", whose "*.toml"
+// files define additional services and handlers.
 
 bool HasFolderFiles(const std::string& config_path);
 

@@ -14,10 +14,10 @@ struct UntrustedEntry {
   uid_t owner = 0;
 };
 
-// Returns the first untrusted entry on the path from the directory of `config` to the drop-in
-// `file`, following symbolic links. Because any user can create an entry in a world-writable
-// directory, such an entry is trusted only if it belongs to root, to the user of this process, or
-// to the owner of the config file.
+// Checks whether another user could have planted the drop-in config file `file`. Walks the path
+// from the directory of the main config file, `config`, to `file`, following symbolic links, and
+// returns the first untrusted component. A component is untrusted if it is in a world-writable
+// directory and does not belong to root, to the user of this process, or to the owner of `config`.
 std::optional<UntrustedEntry> FindUntrustedEntry(const ConfigSource& config,
                                                  const ConfigSource& file);
 

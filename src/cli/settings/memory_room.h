@@ -10,13 +10,14 @@ namespace muster::cli {
 
 // Available memory: how much more this process can allocate under the tightest of its limits.
 struct MemoryRoom {
-  int64_t bytes = std::numeric_limits<int64_t>::max();  // stays at the maximum if no limit is known
+  int64_t bytes = std::numeric_limits<int64_t>::max();  // the maximum value means no known limit
   std::string limit = {};                               // the limit's name, such as "'ulimit -v'"
   std::string remedy = {};                              // tells the user how to raise the limit
 };
 
-// Returns the tightest of these limits: available memory without swap, cgroups (v1 and v2),
-// `ulimit -v` and `ulimit -d`. `root` is the directory that contains proc and sys.
+// Returns how much more memory this process can allocate, considering the machine's available
+// memory without swap, cgroup limits (v1 and v2), `ulimit -v` and `ulimit -d`. `root` is a prefix
+// for the paths /proc and /sys, so that tests can supply their own files.
 MemoryRoom FindMemoryRoom(const std::string& root = "");
 
 // While this object exists, a failed allocation prints `failure` and exits with its exit code,

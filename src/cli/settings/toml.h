@@ -16,7 +16,8 @@
 // such as "2026-11-20T" followed by a control character aborts the process.
 #define TOML_ASSERT(condition) static_assert(true)
 // The whitespace test of toml++ has undefined behaviour for some letters, such as n with tilde
-// (github.com/marzer/tomlplusplus/issues/190). This override makes it return false for them.
+// (github.com/marzer/tomlplusplus/issues/190). With this override, those letters are treated as
+// non-whitespace.
 #if __has_include(<toml++/toml.hpp>)  // since 3.4
 #include <toml++/impl/preprocessor.hpp>
 #undef TOML_UNREACHABLE
@@ -34,8 +35,9 @@
 
 namespace muster::cli {
 
-// Parses `text`. On a syntax error, the failure suggests a fix for the offending line. The fix may
-// quote `example`, which must be a valid line with a string value for this kind of file.
+// Parses `text`, the content of the file `path`. On a syntax error, the failure suggests a fix,
+// which may quote `example` to show correct syntax. `example` must therefore be a line of the form
+// key = "value" that is valid in the file.
 Result<toml::table> ParseToml(std::string_view text, const std::string& path,
                               const std::string& example);
 

@@ -20,9 +20,10 @@ class QueryResults {
  public:
   void Add(const api::QueryResultAnswer& result);
 
-  // Formats the responses, largest group first, followed by the members that did not respond. Short
-  // responses form a table; otherwise each group is a block. If anything is omitted, a final line
-  // explains how to see it.
+  // Formats the query results, with one entry for each group of members that had identical results.
+  // Successful responses come first, and larger groups before smaller ones. The output is a table
+  // if all responses are short, and otherwise one paragraph per group. It ends with `summary` and,
+  // if anything was omitted, with a hint on how to see the rest.
   std::string Render(const Output& output, const std::string& summary) const;
 
   size_t different_answers() const;
