@@ -12,14 +12,15 @@
 
 namespace muster::dns {
 
-// Chooses the instances that fit into a response, and writes their records in random order.
-// Instances are ranked by a hash of the seed and their address, so a truncated response has the
-// same records each time, and a new instance displaces few others. The buffers are reused.
+// Chooses the instances that fit into a DNS response, and writes their records in random order.
+// Instances are chosen by a hash of the seed and their address, so repeated queries get the same
+// subset if not all fit, and a new instance displaces few others. Use one object for all queries,
+// because it reuses its buffers to avoid allocations.
 class Selection {
  public:
   struct Result {
-    bool is_empty = true;  // no instance has a record of this type
-    bool is_cut = false;
+    bool is_empty = true;  // no instance has a record of the requested type
+    bool is_cut = false;   // some records were omitted because they did not fit
   };
 
   explicit Selection(uint64_t seed) : seed_(seed), rng_(seed) {}
@@ -42,17 +43,19 @@ class Selection {
 
   static bool IsBehind(const Ranked& a, const Ranked& b);
   void Rank(std::span<const Instance> instances, Type type);
-  // Pops the best instance and its duplicates from the heap. Returns null if the heap is empty.
+  // Removes and returns the instance with the lowest hash (`rank`) in `heap_`, and discards
+  // instances that would duplicate its record. Returns null if the heap is empty.
   const Instance* TakeBest();
-  // The slot of `targets_` that has this host, or else the free slot for it.
+  // Returns the slot of the hash table `targets_` that holds `host`, or else the free slot in which
+  // to insert `host`.
   uint16_t* SlotOf(const Host& host);
 
   const uint64_t seed_;
   Rng rng_;
   std::vector<Ranked> heap_;
   std::vector<Chosen> chosen_;
-  // A hash table of SRV targets. Each slot holds an index into `chosen_` plus 1, or 0 if it is
-  // free.
+  // An open-addressing hash table of the SRV targets chosen so far, which ensures that each target
+  // gets only one address record. A slot holds an index into `chosen_` plus 1, or 0 if it is free.
   std::vector<uint16_t> targets_;
 };
 

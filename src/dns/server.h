@@ -13,9 +13,9 @@
 
 namespace muster::dns {
 
-// Serves DNS over UDP and TCP on the event loop, which it does not wake while idle. It can be
-// destroyed at any time except from a method of Names. The loop must then run one more iteration to
-// release the handles.
+// The agent's DNS server, which resolves service and member names over UDP and TCP. It runs on the
+// given event loop, and causes no wakeups while idle. It can be destroyed at any time, except
+// during one of its calls to Names. The loop must then run once more to free the libuv handles.
 class Server {
  public:
   struct Sockets {
@@ -27,8 +27,9 @@ class Server {
   Server(uv_loop_t* loop, const Settings& settings, Names* names);
   ~Server();
 
-  // Listens at the configured address. Takes ownership of the inherited sockets in `taken_over`,
-  // even on failure: it reuses those bound to that address, and replaces the others.
+  // Starts listening at the configured address. `taken_over` holds any sockets inherited across an
+  // agent restart. The server takes ownership of these sockets even on failure, and reuses each one
+  // that is bound to the configured address.
   absl::Status Open(Sockets taken_over);
   // Pauses or resumes serving, even before Open(). While the server is paused, datagrams and new
   // connections queue in the kernel.
@@ -36,8 +37,9 @@ class Server {
   // Closes the sockets and all connections, but does not reset the counters.
   void Close();
 
-  // Returns the sockets to hand over in a restart, or -1 for each if closed. The server still owns
-  // and uses them, so a failed restart needs no cleanup.
+  // Returns the listening sockets, so that a restarting agent can pass them to its successor. They
+  // are -1 if the server is closed. The server still owns and uses the sockets, so a failed restart
+  // needs no cleanup.
   Sockets sockets() const;
   Address address() const;  // returns the listening address, which has the actual port after Open()
   const Counters& counters() const;

@@ -17,13 +17,15 @@ inline constexpr char kDefaultDomain[] = "muster.internal";
 struct Settings {
   // The loopback address to listen on. Port 0 selects a free port.
   Address address;
-  std::vector<std::string> domains = {kDefaultDomain};  // results of ParseDomain()
-  Duration ttl = Duration::Zero();                      // rounded down to seconds
-  // Determines which records a truncated response contains. It should differ between hosts, and
-  // stay the same across restarts.
+  // The domains that the server is authoritative for. Each must be a result of ParseDomain().
+  std::vector<std::string> domains = {kDefaultDomain};
+  Duration ttl = Duration::Zero();  // the TTL of all records, rounded down to seconds
+  // The hash seed that selects the records for a response in which not all instances fit. It should
+  // differ between hosts to spread the load, and survive restarts to keep each host's subset
+  // stable.
   uint64_t seed = 0;
-  // A `near` query, which prefers the local zone, uses all zones if the local zone has fewer
-  // instances than this.
+  // A query for SERVICE.near.DOMAIN returns only the instances in this agent's zone if there are at
+  // least this many, and otherwise the instances of all zones.
   size_t near_min = 1;
 };
 

@@ -14,9 +14,10 @@ class Socket {
  public:
   ~Socket() { Close(); }
 
-  // Listens at `*address`, and stores the actual port there. The inherited socket `taken_over` (or
-  // -1) is reused if it is bound to that address, and closed otherwise. Callbacks find `owner` in
-  // the handle's `data` field.
+  // Listens at `*address`, and updates `*address` with the port that was bound. `taken_over` is a
+  // socket inherited across an agent restart, or -1. That socket is reused if it is bound to
+  // `*address`, and closed otherwise. Poll callbacks find `owner` in the libuv handle's `data`
+  // field.
   absl::Status Listen(uv_loop_t* loop, void* owner, Transport transport, Address* address,
                       int taken_over);
   // Takes ownership of `fd`, even on failure. Returns 0 or a libuv error code.

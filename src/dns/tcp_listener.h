@@ -21,9 +21,12 @@ namespace muster::dns {
 class TcpListener {
  public:
   struct Limits {
-    size_t connections = 64;          // further connections wait in the listen backlog
-    uint64_t idle_ms = 10'000;        // the idle timeout, counted from the last complete query
-    uint64_t crowded_idle_ms = 1000;  // the idle timeout while another client waits for a slot
+    // The maximum number of open connections. Further clients wait in the kernel's listen backlog.
+    size_t connections = 64;
+    uint64_t idle_ms = 10'000;  // the idle timeout, counted from the last complete query
+    // The shorter idle timeout that applies when the connection limit is reached and a client is
+    // waiting.
+    uint64_t crowded_idle_ms = 1000;
   };
 
   TcpListener(uv_loop_t* loop, Zone* zone, const Limits& limits);
@@ -56,7 +59,8 @@ class TcpListener {
   const Limits limits_;
   const std::unique_ptr<uint8_t[]> answer_;  // the response buffer, with its length prefix
   Socket socket_;
-  runtime::Timer rest_;  // active while no connection can be accepted
+  // Resumes accepting connections after a pause caused by the connection limit or a socket error.
+  runtime::Timer rest_;
   bool is_paused_ = false;
   std::vector<std::unique_ptr<Connection>> connections_;
 };

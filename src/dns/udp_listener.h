@@ -19,7 +19,8 @@ namespace muster::dns {
 class UdpListener {
  public:
   static constexpr size_t kDatagramsPerTurn = 64;
-  // Reading stops for one loop iteration once its queries have examined this many instances.
+  // Limits the CPU time per event loop iteration. Once the queries of one iteration have examined
+  // this many service instances, further datagrams wait for the next iteration.
   static constexpr uint64_t kWorkPerTurn = 8192;
 
   UdpListener(uv_loop_t* loop, Zone* zone);

@@ -13,13 +13,15 @@
 
 namespace muster::dns {
 
-// Builds the response to a DNS query, for both transports. It uses no socket or clock, and does not
-// allocate in the steady state. `names` must outlive this object.
+// The DNS zone that the agent serves: it turns a query message into a response message, for the UDP
+// and TCP listeners. It uses no socket or clock, and reuses its buffers instead of allocating for
+// each query. `names` must outlive this object.
 class Zone {
  public:
   Zone(const Settings& settings, Names* names);
 
-  // Writes the answer to `out`, which has kMaxMessage bytes. Returns its size, or 0 for no answer.
+  // Writes the response to the query in `bytes` into `out`, which must have room for kMaxMessage
+  // bytes. Returns the size of the response, or 0 if no response should be sent.
   size_t Respond(std::span<const uint8_t> bytes, Transport transport, uint8_t* out);
 
   const Counters& counters() const { return counters_; }
@@ -32,9 +34,10 @@ class Zone {
     bool is_service = false;
   };
 
-  // Returns the longest configured domain that contains `name`, or an empty string.
+  // Returns the longest configured domain that equals `name` or is a parent domain of it, or an
+  // empty string if there is none.
   std::string_view DomainOf(std::string_view name) const;
-  // Looks up a name. `labels` is the part before the domain.
+  // Looks up a queried name. `labels` is the name without the domain, such as "web.service".
   Node Find(std::string_view labels, Type type);
   Names::Found FindService(std::string_view labels, Reach reach);
   Names::Found FindByProtocol(std::string_view labels, Reach reach);
@@ -46,7 +49,8 @@ class Zone {
   const uint32_t ttl_;
   Names* const names_;
   Selection selection_;
-  Instance spelled_;  // holds the IP that FindAddress() decoded from a HEX.addr name
+  // Storage for the result of FindAddress(): the IP decoded from a name such as "0a000007.addr".
+  Instance spelled_;
   Counters counters_;
   uint64_t work_ = 0;
 };
