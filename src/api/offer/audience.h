@@ -29,7 +29,7 @@ class Audience {
 
   // Does one step of member selection, and appends matches to `chosen` in name order. Returns true
   // when the selection is complete. Fails with kNotFound if no member matches, or with FindMember's
-  // error if a name cannot be resolved.
+  // error if a name cannot be resolved. With AllExceptLeft(), an empty selection is no error.
   absl::StatusOr<bool> Step(const Backend& backend, std::vector<Listed>* chosen);
 
  private:

@@ -28,8 +28,8 @@ class ValueKeeper {
   // Stores a retained event as the value of its key, without notifying the application. Returns
   // false if the event was not stored, for example because the key has a newer value.
   bool TakeValue(const UserEventRef& event);
-  // Stores the value of a retained event that is not being delivered in its sender's order. If the
-  // value is new, notifies the application with an EventReport of kind kValue.
+  // Stores the value of a retained event without delivering the event itself. A new value causes an
+  // EventReport of kind kValue, but users never see an old removal that replaces no value.
   void TakeValueAlone(const UserEventRef& event);
   // Stores the retained values among the buffered events of `sender` in the range (`after`,
   // `last`]. Call it when ordered delivery skips that range, so that the values are not lost.

@@ -40,7 +40,8 @@ class Freshness : public RunLabels {
   // Caches which member has each address, for MemberAt(). Entries can be stale, so MemberAt()
   // checks each one against the member table.
   LookupMap<Address, HostId> holders_;
-  Address asker_;  // the source address of the ping, ack or pull being processed, if any
+  // The source of the current packet, if it is a ping, an ack or a request for member records.
+  Address asker_;
   uint32_t askers_run_ = 0;
 };
 

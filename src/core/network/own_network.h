@@ -92,7 +92,9 @@ class OwnNetwork : public Part {
   void OnAnswer(const Flight& flight, AnswerPath path);
   // Call this when a member responds to a ping that we sent on behalf of another member.
   void OnRelayedAnswer(const HostId& id) { hearing_.NoteAnswer(id); }
-  // Records a refused connection. `id` is zero if the address is not that of a member.
+  // Records that the host at `address` refused our connection, or belongs to another cluster.
+  // Either response shows that the local network works. `id` is zero if the address is not that of
+  // a member.
   void OnRefusal(const HostId& id, const Address& address);
   void OnLinkSilent(const Flight& flight) { best_.OnResult(flight, false); }
   void OnVoid(const Flight& flight);
