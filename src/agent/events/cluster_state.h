@@ -50,7 +50,7 @@ class ClusterState {
 
   // note() and last() return the contents of cluster.json and last-change.json. Modifications,
   // including those by NoteOutcome() and Settle(), stay in memory until the caller saves the
-  // respective file with SaveNote() or SaveLast().
+  // respective file with SavePendingChange() or SaveLast().
   PendingChange& note() { return note_; }
   LastChange& last() { return last_; }
   void NoteOutcome(bool is_archived);

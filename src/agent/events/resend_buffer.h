@@ -14,7 +14,7 @@ namespace muster::agent {
 // Buffers the events that this host sends after its cluster name has changed, until it knows
 // whether it has moved to another cluster. After a move, the event journal is archived with those
 // events in it. They were meant for the new cluster, so the caller must then call SendAgain().
-class CarriedEvents {
+class ResendBuffer {
  public:
   static constexpr size_t kBytesMax = size_t{8} << 20;
 

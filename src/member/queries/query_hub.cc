@@ -59,7 +59,7 @@ model::Queries::Stats QueryHub::stats() const {
 }
 
 model::Queries::Handle QueryHub::MakeHandle(std::function<void()> end) {
-  return Handle(this, [life = std::weak_ptr(shared_state_), end = std::move(end)](void*) {
+  return Handle(this, [life = std::weak_ptr(life_), end = std::move(end)](void*) {
     if (!life.expired()) end();
   });
 }

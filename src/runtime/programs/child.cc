@@ -144,7 +144,7 @@ void Child::SharedState::Become(char* const* arguments, char* const* environment
   for (size_t stream = 0; stream < order.streams.size(); ++stream) {
     dup2(order.streams[stream], static_cast<int>(stream));
   }
-  // Not only at the exec: while that hangs, the child must hold no socket, lock or lifeline.
+  // Not only at the exec: while that hangs, the child must hold no socket, lock or pipe.
   CloseOwnDescriptors(report);
   UseFirstDescriptorLimit();
   VolunteerForOomKiller(is_undumpable);
@@ -192,12 +192,12 @@ void Child::Start(uv_loop_t* loop, Order order, Done done) {
   struct sigaction action {};
   sigaction(SIGCHLD, nullptr, &action);
   if (action.sa_handler == SIG_IGN) signal(SIGCHLD, SIG_DFL);
-  shared_state_ = std::make_shared<SharedState>();
-  shared_state_->order = std::move(order);
+  shared_ = std::make_shared<SharedState>();
+  shared_->order = std::move(order);
   thread_.emplace(loop, Errands::kForEver, kChildStackBytes)
-      .Push([life = shared_state_] { life->Run(); },
+      .Push([life = shared_] { life->Run(); },
             [this, done = std::move(done)](int error) {
-              const std::shared_ptr<SharedState> life = std::exchange(shared_state_, nullptr);
+              const std::shared_ptr<SharedState> life = std::exchange(shared_, nullptr);
               life->CloseStreams();
               if (error != 0) life->end.start_error = error;
               done(life->end);
@@ -205,7 +205,7 @@ void Child::Start(uv_loop_t* loop, Order order, Done done) {
 }
 
 void Child::Kill() {
-  if (shared_state_ != nullptr) shared_state_->Kill();
+  if (shared_ != nullptr) shared_->Kill();
 }
 
 void Child::KillAll() {
@@ -234,7 +234,7 @@ void Child::ReapInherited() {
 }
 
 bool Child::Includes(pid_t process) const {
-  const pid_t leader = shared_state_ != nullptr ? shared_state_->group.load() : 0;
+  const pid_t leader = shared_ != nullptr ? shared_->group.load() : 0;
   // The session covers a process whose parent has ended. The parents cover one that has left the
   // session, as under sudo.
   for (; leader > 0 && process > 1; process = ParentOf(process)) {

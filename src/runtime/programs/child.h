@@ -71,7 +71,7 @@ class Child {
   struct SharedState;
 
   std::shared_ptr<SharedState>
-      shared_state_;  // the state shared with the thread; null if there is no child
+      shared_;  // the state shared with the thread; null if there is no child
   std::optional<Errands> thread_;
 };
 
