@@ -355,12 +355,17 @@ void HttpExchange::OnDone(std::function<void()> done) {
   }
 }
 
-MHD_Result HttpExchange::Send() {
-  using Self = std::shared_ptr<HttpExchange>;
-  hangup_.Close();
-  if (is_large_) std::string().swap(request_.body);
-  reply_ = FitToEventSource(request_, *std::move(reply_));
+MHD_Response* HttpExchange::NewResponse() {
   const size_t size = reply_->body.size();
+  if (source_ == nullptr && size <= kBodyBlockBytes) {
+    // Only if the body is in a buffer does libmicrohttpd send it in one system call with the header.
+    auto* body = new std::string(std::exchange(reply_->body, {}));
+    MHD_Response* response = MHD_create_response_from_buffer_with_free_callback_cls(
+        size, body->data(), [](void* cls) { delete static_cast<std::string*>(cls); }, body);
+    if (response == nullptr) delete body;
+    return response;
+  }
+  using Self = std::shared_ptr<HttpExchange>;
   auto* self = new Self(shared_from_this());
   MHD_Response* response = MHD_create_response_from_callback(
       source_ != nullptr ? MHD_SIZE_UNKNOWN : size, std::clamp<size_t>(size, 1, kBodyBlockBytes),
@@ -368,10 +373,16 @@ MHD_Result HttpExchange::Send() {
         return (*static_cast<Self*>(cls))->ReadBody(to, max);
       },
       self, [](void* cls) { delete static_cast<Self*>(cls); });
-  if (response == nullptr) {
-    delete self;
-    return MHD_NO;
-  }
+  if (response == nullptr) delete self;
+  return response;
+}
+
+MHD_Result HttpExchange::Send() {
+  hangup_.Close();
+  if (is_large_) std::string().swap(request_.body);
+  reply_ = FitToEventSource(request_, *std::move(reply_));
+  MHD_Response* const response = NewResponse();
+  if (response == nullptr) return MHD_NO;
   AddHeader(response, "Muster-Warning", warning_);
   AddHeader(response, "Muster-Filter-Warning", filter_warning_);
   AddHeader(response, "Content-Type", reply_->status == 304 ? "" : reply_->content_type);

@@ -84,6 +84,8 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
  private:
   std::string Header(const char* name) const;
   MHD_Result RefuseAtOnce(const Reply& reply);
+  // Returns a response with the body or stream but no header fields, or null if memory is short.
+  MHD_Response* NewResponse();
   MHD_Result Send();
   ssize_t ReadBody(char* to, size_t max);
   ssize_t HandToWriter();
