@@ -30,11 +30,15 @@ uint64_t Topics::VersionOf(Subject subject) const {
 
 std::shared_ptr<Topic> Topics::Find(const std::string& key, Subject subject,
                                     const std::function<std::unique_ptr<Editor>()>& make) {
-  auto found = topics_.find(key);
-  if (found == topics_.end()) {
-    DropOldest();
-    found = topics_.emplace(key, std::make_shared<Topic>(subject, make())).first;
-  }
+  if (std::shared_ptr<Topic> topic = FindExisting(key)) return topic;
+  DropOldest();
+  topics_.emplace(key, std::make_shared<Topic>(subject, make()));
+  return FindExisting(key);
+}
+
+std::shared_ptr<Topic> Topics::FindExisting(const std::string& key) {
+  const auto found = topics_.find(key);
+  if (found == topics_.end()) return nullptr;
   found->second->used_ = backend_->now();
   ScheduleCleanup(*found->second);
   return found->second;

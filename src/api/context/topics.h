@@ -69,6 +69,8 @@ class Topics {
   // the entry has to be created.
   std::shared_ptr<Topic> Find(const std::string& key, Subject subject,
                               const std::function<std::unique_ptr<Editor>()>& make);
+  // Returns null if there is no entry for `key`.
+  std::shared_ptr<Topic> FindExisting(const std::string& key);
   // Returns whether the response for `topic` is known to be unchanged for a client that last read
   // it at list version `index`.
   bool IsUpToDate(const Topic& topic, uint64_t index) const;

@@ -27,6 +27,7 @@
 #include "src/api/schema/near_choice.h"
 #include "src/base/hash.h"
 #include "src/base/lookup_map.h"
+#include "src/base/status_macros.h"
 
 // The services of the cluster, for users and for Prometheus.
 
@@ -64,19 +65,6 @@ Reply KeepTargets(const std::string& warning) {
       {errors::kListInDoubt, warning, "GET /v1/services returns the list even if it may be stale"});
 }
 
-// What an answer says besides the services.
-ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter, bool lists_kept) {
-  ServicesAnswer frame;
-  if (std::string warning = backend.warning(standing::List::kServices); !warning.empty()) {
-    frame.warning = std::move(warning);
-  }
-  if (IsWhole(backend.facts(), standing::List::kServices)) {
-    std::vector<ServiceAnswer> kept = KeptServersOf(backend, filter, lists_kept);
-    if (frame.warning || !kept.empty()) frame.kept = std::move(kept);
-  }
-  return frame;
-}
-
 // How a list of services is written.
 struct ServiceFormat {
   const char* name;
@@ -86,6 +74,23 @@ struct ServiceFormat {
   bool lists_once = false;   // see TargetSurvey
   bool only_usable = false;  // see UsableSurvey
 };
+
+// What an answer says besides the services.
+ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter, const ServiceFormat& format) {
+  ServicesAnswer frame;
+  const standing::Facts facts = backend.facts();
+  if (std::string warning = ListDoubt(facts, standing::List::kServices).ToText(); !warning.empty()) {
+    frame.warning = std::move(warning);
+  }
+  if (format.only_usable) frame.local_zone = ZoneOfMember(backend, backend.self());
+  if (IsWhole(facts, standing::List::kServices)) {
+    std::vector<ServiceAnswer> kept = KeptServersOf(backend, filter, format.lists_kept);
+    if (frame.warning || !kept.empty()) frame.kept = std::move(kept);
+  } else if (format.only_usable) {
+    frame.keep_last = true;
+  }
+  return frame;
+}
 
 Reply ReplyForUsers(const ServicesAnswer& frame, ItemList& items) {
   return items.AsReply(frame, &ServicesAnswer::services);
@@ -397,21 +402,20 @@ class ServiceListEditor : public Editor {
   std::shared_ptr<Edition> Current(const Request*) override {
     const uint64_t version = ServicesVersion(backend_);
     const int64_t clock = backend_.ToUnixMicros(TimePoint());
-    ServicesAnswer frame = FrameOf(backend_, filter_, format_.lists_kept);
-    if (format_.only_usable) {
-      frame.local_zone = ZoneOfMember(backend_, backend_.self());
-      if (!IsWhole(backend_.facts(), standing::List::kServices)) frame.keep_last = true;
-    }
-    Digest news;
-    news.Add(DumpJson(ToJson(frame)));
-    news.Add(is_whole_ ? version : 0);
-    frame.version = version;
-    Digest source = news;
+    ServicesAnswer frame = FrameOf(backend_, filter_, format_);
+    Digest source;
+    // This runs for every request, so it avoids JSON for the usual frame, which has at most a zone.
+    if (frame.warning || frame.kept || frame.keep_last) source.Add(DumpJson(ToJson(frame)));
+    if (frame.local_zone) source.Add(*frame.local_zone);
     source.Add(version);
     source.Add(backend_.version());  // for names and addresses
     source.Add(static_cast<uint64_t>(clock));
     if (last_ != nullptr && source_ == source.value()) return last_;
     source_ = source.value();
+    Digest news;
+    news.Add(DumpJson(ToJson(frame)));
+    news.Add(is_whole_ ? version : 0);
+    frame.version = version;
     last_ = std::make_shared<Edition>();
     last_->version = version;
     std::shared_ptr<NearSurvey> near;
@@ -444,25 +448,32 @@ class ServiceListEditor : public Editor {
   uint64_t source_ = 0;  // a digest of what `last_` is made of
 };
 
-Outcome ReadServices(Context& context, Call& call, const ServiceFormat& format,
-                     const ServiceFilter& filter) {
-  const std::string selection = SelectionOf(call.target().query);
-  // The name of a member can stand for another id later.
+// Returns the response cache entry for a request, or the error in its filter.
+absl::StatusOr<std::shared_ptr<Topic>> FindTopic(Context& context, const RequestTarget& target,
+                                                 const ServiceFormat& format) {
+  const std::string selection = SelectionOf(target.query);
+  const auto key = [&](const std::string& member) {
+    return absl::StrCat(format.name, "/", member, "?", selection);
+  };
+  // Compiling a filter's patterns is expensive, and an existing entry already has them. A filter
+  // with `member` is never found here, because a member's name can stand for another id later.
+  if (std::shared_ptr<Topic> topic = context.topics.FindExisting(key(""))) return topic;
+  // With `usable`, clients take the name from the host of a URL, so its case is ignored, as in DNS.
+  MUSTER_ASSIGN_OR_RETURN(ServiceFilter filter,
+                          ServiceFilter::Parse(context.backend, target.query, format.only_usable));
+  if (&format == &kForPrometheus) filter.LeaveOutDown();
   const std::string member = filter.member() ? filter.member()->ToHex() : "";
-  const std::string key = absl::StrCat(format.name, "/", member, "?", selection);
-  return call.Read(context.topics.Find(key, Subject::kServices, [&] {
+  return context.topics.Find(key(member), Subject::kServices, [&] {
     return std::make_unique<ServiceListEditor>(context.backend, format, filter, selection.empty());
-  }));
+  });
 }
 
-Outcome ReadUsable(Context& context, Call& call, const ServiceFilter& filter) {
+Outcome ReadUsable(Context& context, Call& call, const std::shared_ptr<Topic>& topic) {
   if (call.target().Find("status") != nullptr) {
     return MakeError({errors::kBadParameter, "'usable' cannot be combined with 'status'",
                       "remove one of the two parameters"});
   }
-  const auto read = [&context, &call, filter] {
-    return ReadServices(context, call, kOnlyUsable, filter);
-  };
+  const auto read = [&call, topic] { return call.Read(topic); };
   const std::string* const index = call.target().Find("index");
   if (index == nullptr || *index != std::to_string(kProvisionalVersion)) return read();
   constexpr standing::List kList = standing::List::kServices;
@@ -484,23 +495,19 @@ Reply FilterError(const absl::Status& status) {
 Outcome ListServices(Context& context, Call& call) {
   const absl::StatusOr<bool> usable = call.target().Flag("usable");
   if (!usable.ok()) return MakeError(usable.status());
-  // Clients take the name from the host of a URL, so its case is ignored, as in DNS.
-  const auto filter = ServiceFilter::Parse(context.backend, call.target().query, *usable);
-  if (!filter.ok()) return FilterError(filter.status());
-  if (*usable) return ReadUsable(context, call, *filter);
-  return ReadServices(context, call, kForUsers, *filter);
+  const auto topic = FindTopic(context, call.target(), *usable ? kOnlyUsable : kForUsers);
+  if (!topic.ok()) return FilterError(topic.status());
+  return *usable ? ReadUsable(context, call, *topic) : call.Read(*topic);
 }
 
 Outcome ListPrometheusTargets(Context& context, Call& call) {
   const Backend& backend = context.backend;
   if (!IsWhole(backend.facts(), standing::List::kServices))
     return KeepTargets(backend.warning(standing::List::kServices));
-  auto filter = ServiceFilter::Parse(backend, call.target().query);
-  if (!filter.ok()) return FilterError(filter.status());
-  if (call.target().Find("status") != nullptr)
-    return ReadServices(context, call, kWithStatus, *filter);
-  filter->LeaveOutDown();
-  return ReadServices(context, call, kForPrometheus, *filter);
+  const bool has_status = call.target().Find("status") != nullptr;
+  const auto topic = FindTopic(context, call.target(), has_status ? kWithStatus : kForPrometheus);
+  if (!topic.ok()) return FilterError(topic.status());
+  return call.Read(*topic);
 }
 
 }  // namespace muster::api
