@@ -1,4 +1,4 @@
-"""The measurements on one cluster. README.md has their method."""
+"""Registrations, crashes and idle cost on one cluster. README.md has the method."""
 
 import argparse
 import collections
@@ -14,10 +14,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 from bench.dns.queries import cpu_seconds
-from hosts import Host, Listing
-from tests.harness.agents import DEADLINE, Failure, wait_for
+from hosts import SERVICE, Host, Listing, wait_until
+from tests.harness.agents import DEADLINE, Failure
 
-SERVICE = "web"  # every ordinary host has an instance
 SETTLE_S = 10    # from a complete cluster to the idle measurement
 PAUSE_S = 0.1    # from the start of a blocking query to the change, and between retries
 READ_S = 10      # without a quorum, Consul holds a read for 7 s before it responds with an error
@@ -99,23 +98,14 @@ class Trial(contextlib.ExitStack):
 
     # ---- waiting ----
 
-    def wait_until(self, holds: Callable[[Host], bool], what: str) -> None:
-        def find_fault() -> str:
-            for host in self.hosts:
-                host.require_running()
-            try:
-                return next((f"{host.name} does not list {what}" for host in self.hosts
-                             if not holds(host)), "")
-            except Failure as failure:
-                return str(failure)
-        wait_for(find_fault)
-
     def wait_for_members(self) -> None:
-        self.wait_until(lambda host: host.alive_members() == len(self.hosts), "all members")
+        wait_until(self.hosts, lambda host: host.alive_members() == len(self.hosts), "all members")
 
     def wait_for_instances(self, names: set[str]) -> None:
-        self.wait_until(lambda host: all(host.query(SERVICE, mode).hosts == names
-                                         for mode in self.modes), f"{SERVICE} on {sorted(names)}")
+        wait_until(self.hosts,
+                   lambda host: all(host.query(SERVICE, mode).hosts == names
+                                    for mode in self.modes),
+                   f"{SERVICE} on {sorted(names)}")
 
     def start(self) -> None:
         for host in self.hosts:
