@@ -61,6 +61,28 @@ class HttpClientsTest(RackTest):
             assert statuses == [200, 404, 404], statuses
             host.says("restart", 0)
 
+    def test_repeated_lookups_on_one_connection_show_each_change(self) -> None:
+        host, = self.rack.start(1)
+        connection = agents.Connection(host.socket)
+        self.addCleanup(connection.close)
+
+        def send(method: str, path: str, etag: str = "") -> tuple[int, str, bytes]:
+            connection.request(method, path, headers={"If-None-Match": etag})
+            response = connection.getresponse()
+            return response.status, response.getheader("ETag", ""), response.read()
+
+        host.says("wait --for alive=n1", 0)
+        for version, count in ("1", 1), ("2", 0), ("1", 1):
+            host.ask("PUT", "/v1/services/web:80", {"tags": {"v": version}})
+            for query in "name=web", "name=WEB&usable=1", "member=n1":
+                path = f"/v1/services?tag=v=1&{query}"
+                _, etag, body = send("GET", path)
+                assert len(json.loads(body)["services"]) == count, body
+                assert send("HEAD", path) == (200, etag, b"")
+                assert send("GET", path, etag) == (304, etag, b"")
+                assert send("GET", f"{path}&tag=v=(")[0] == 400
+            assert send("GET", "/v1/services?usable=1&status=up")[0] == 400
+
     def test_a_stream_tells_proxies_not_to_buffer_it(self) -> None:
         host, = self.rack.start(1)
         assert stream(host).getheader("X-Accel-Buffering") == "no"

@@ -94,17 +94,17 @@ void Call::Queue(Step step) {
 }
 
 void Call::QueueRead(Step step) {
-  auto queue = [self = shared_from_this(), step = std::move(step)] {
-    self->Queue([own = self.get(), step] {
-      own->Warn();
-      return step();
-    });
+  Step read = [this, step = std::move(step)] {
+    Warn();
+    return step();
   };
   if (!list_ || !exchange_->is_long() || !IsOnItsWay(context_.backend.facts(), *list_)) {
-    return queue();
+    return Queue(std::move(read));
   }
+  exchange_->Warn(context_.backend.warning());  // in case the agent stops during the wait
   const TimePoint until = std::min(hold_until_, context_.backend.now() + standing::kHoldMax);
-  context_.held.Add(*list_, until, std::move(queue));
+  context_.held.Add(*list_, until,
+                    [self = shared_from_this(), read = std::move(read)] { self->Queue(read); });
 }
 
 Outcome Call::InSteps(Step step) {
@@ -135,7 +135,7 @@ Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
 }
 
 Outcome Call::ReadNow(const std::shared_ptr<Topic>& topic) {
-  const Step step = [this, topic, edition = topic->editor().Current(&request())]() -> Outcome {
+  const auto step = [this, topic, edition = topic->editor().Current(&request())]() -> Outcome {
     if (!edition->Step()) return kLater;
     context_.topics.Publish(*topic, edition);
     return edition->ReplyTo(request());

@@ -358,10 +358,11 @@ void HttpExchange::OnDone(std::function<void()> done) {
 MHD_Response* HttpExchange::NewResponse() {
   const size_t size = reply_->body.size();
   if (source_ == nullptr && size <= kBodyBlockBytes) {
-    // Only if the body is in a buffer does libmicrohttpd send it in one system call with the header.
-    auto* body = new std::string(std::exchange(reply_->body, {}));
+    // libmicrohttpd sends a buffer in the same system call as the header. A callback needs two.
+    auto* body = new absl::Cord(std::exchange(reply_->body, {}));
+    char* const bytes = const_cast<char*>(body->Flatten().data());  // libmicrohttpd only reads them
     MHD_Response* response = MHD_create_response_from_buffer_with_free_callback_cls(
-        size, body->data(), [](void* cls) { delete static_cast<std::string*>(cls); }, body);
+        size, bytes, [](void* cls) { delete static_cast<absl::Cord*>(cls); }, body);
     if (response == nullptr) delete body;
     return response;
   }

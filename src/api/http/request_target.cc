@@ -15,6 +15,8 @@ namespace muster::api {
 namespace {
 
 std::optional<std::string> Decode(std::string_view text, bool plus_is_blank) {
+  const auto is_plain = [](char c) { return c != '%' && c != '+' && c != '\0'; };
+  if (std::ranges::all_of(text, is_plain)) return std::string(text);
   std::string out;
   out.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i) {
@@ -91,7 +93,10 @@ absl::StatusOr<bool> RequestTarget::Flag(std::string_view key) const {
 }
 
 absl::StatusOr<RequestTarget> RequestTarget::Parse(std::string_view text) {
+  constexpr size_t kUsualParts = 4;
   RequestTarget target;
+  target.path.reserve(kUsualParts);
+  target.query.reserve(kUsualParts);
   const std::string_view path = text.substr(0, text.find('?'));
   MUSTER_RETURN_IF_ERROR(ParsePath(path, &target));
   MUSTER_RETURN_IF_ERROR(ParseQuery(text.substr(std::min(text.size(), path.size() + 1)), &target));

@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -71,14 +70,13 @@ std::optional<standing::List> ListOf(const Route& route, const RequestTarget& ta
 }
 
 std::optional<Reply> CheckParameters(const Route& route, const RequestTarget& target) {
-  const std::vector<std::string> known =
-      absl::StrSplit(ToAbsl(route.parameters), ' ', absl::SkipEmpty());
+  const auto known = absl::StrSplit(ToAbsl(route.parameters), ' ', absl::SkipEmpty());
   for (const auto& [name, value] : target.query) {
-    if (std::ranges::count(known, name) > 0) continue;
+    if (std::find(known.begin(), known.end(), name) != known.end()) continue;
     return MakeError(
         {errors::kBadParameter, absl::StrCat("unknown parameter '", name.substr(0, 80), "'"),
-         known.empty() ? "this request takes no parameters"
-                       : absl::StrCat("known parameters: ", ToAbsl(route.parameters))});
+         route.parameters.empty() ? "this request takes no parameters"
+                                  : absl::StrCat("known parameters: ", ToAbsl(route.parameters))});
   }
   // It has no effect here. Its purpose is that agents without negated tag filters reject it.
   if (const auto flag = target.Flag("negation"); !flag.ok()) return MakeError(flag.status());
@@ -131,13 +129,17 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   const Request& request = exchange->request();
   absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
   if (!target.ok()) return exchange->Answer(MakeError(target.status()));
-  exchange->Warn(context.backend.warning());
+  // An accepted request gets its warning later, when Call::QueueRead runs its handler.
+  const auto reject = [&context](Exchange& rejected, Reply error) {
+    rejected.Warn(context.backend.warning());
+    rejected.Answer(std::move(error));
+  };
   const Route* route = nullptr;
   std::string subject;
   std::optional<Reply> refusal = FindRoute(request, *target, &route, &subject);
   if (!refusal) refusal = CheckPermission(request, route->right, context.access);
   if (!refusal) refusal = CheckParameters(*route, *target);
-  if (refusal) return exchange->Answer(*std::move(refusal));
+  if (refusal) return reject(*exchange, *std::move(refusal));
   if (std::string warning = FilterWarningOf(*route, *target); !warning.empty()) {
     // Prometheus does not show response headers to its users.
     if (route->handler == ListPrometheusTargets && context.backend.now() >= next_filter_log_) {
@@ -151,7 +153,7 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   const auto call = std::make_shared<Call>(context, std::move(exchange), *std::move(target),
                                            std::move(subject), list);
   if (const absl::Status read = call->ReadTimeout(); !read.ok()) {
-    return call->exchange()->Answer(MakeError(read));
+    return reject(*call->exchange(), MakeError(read));
   }
   call->QueueRead([&context, route, own = call.get()] { return route->handler(context, *own); });
 }

@@ -38,6 +38,8 @@ namespace {
 // with this index never blocks; while the state may last, it gets a response after a short delay.
 constexpr uint64_t kProvisionalVersion = 1;
 constexpr Duration kProvisionalDelay = Duration::Millis(500);
+// A response up to this size is cached as one buffer, which the server can send without a copy.
+constexpr size_t kFlatBytesMax = size_t{8} * 1024;
 
 bool IsSelected(const Backend& backend, const ServiceFilter& filter,
                 const ServiceInstance& server) {
@@ -76,10 +78,12 @@ struct ServiceFormat {
 };
 
 // What an answer says besides the services.
-ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter, const ServiceFormat& format) {
+ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter,
+                       const ServiceFormat& format) {
   ServicesAnswer frame;
   const standing::Facts facts = backend.facts();
-  if (std::string warning = ListDoubt(facts, standing::List::kServices).ToText(); !warning.empty()) {
+  if (std::string warning = ListDoubt(facts, standing::List::kServices).ToText();
+      !warning.empty()) {
     frame.warning = std::move(warning);
   }
   if (format.only_usable) frame.local_zone = ZoneOfMember(backend, backend.self());
@@ -329,6 +333,7 @@ struct ServiceListWork {
     items.AddShared(all.text);
     edition.news = HashCombine(frame_news ^ near_choice, all.news);
     edition.Finish(format.reply(frame, items), edition.news);
+    if (edition.reply.body.size() <= kFlatBytesMax) edition.reply.body.Flatten();
     return true;
   }
 
