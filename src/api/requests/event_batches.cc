@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/context/call.h"
+#include "src/api/requests/batch_scanner.h"
 #include "src/api/requests/drafts.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
@@ -38,32 +39,48 @@ absl::StatusOr<Json> ReadBatch(const std::string& body) {
                absl::StrCat("send 1 to ", kBatchEventsMax, " events per request"));
 }
 
-class Batch : public std::enable_shared_from_this<Batch> {
- public:
-  Batch(Context& context, Call& call, Json events)
-      : context_(context),
-        call_(call),
-        events_(std::move(events)),
-        until_(context.backend.now() + kRoomWithin) {}
+// The events of a request, up to the first one that is invalid.
+struct BatchDrafts {
+  std::vector<core::events::Draft> valid;
+  absl::Status mistake;  // of the event after them
 
-  // Reads the events up to the first one that is wrong, and sends them.
-  Outcome Begin() {
-    while (mistake_.ok() && drafts_.size() < events_.size()) mistake_ = ReadNext();
-    events_ = Json();
-    return drafts_.empty() ? Answer({}) : Send();
-  }
-
- private:
-  absl::Status ReadNext() {
-    MUSTER_ASSIGN_OR_RETURN(BatchEvent event, ReadRequestOf<BatchEvent>(events_[drafts_.size()]));
-    MUSTER_ASSIGN_OR_RETURN(core::events::Draft draft, DraftOf(std::move(event)));
-    drafts_.push_back(std::move(draft));
+  absl::Status Add(absl::StatusOr<BatchEvent> event) {
+    if (!event.ok()) return event.status();
+    MUSTER_ASSIGN_OR_RETURN(core::events::Draft draft, DraftOf(*std::move(event)));
+    valid.push_back(std::move(draft));
     return absl::OkStatus();
   }
+};
 
+absl::StatusOr<BatchDrafts> ReadDrafts(const std::string& body) {
+  BatchDrafts drafts;
+  if (auto scanned = ScanBatch(body)) {
+    for (BatchEvent& event : *scanned) {
+      if (drafts.mistake.ok()) drafts.mistake = drafts.Add(std::move(event));
+    }
+    return drafts;
+  }
+  MUSTER_ASSIGN_OR_RETURN(const Json events, ReadBatch(body));
+  for (const Json& event : events) {
+    if (drafts.mistake.ok()) drafts.mistake = drafts.Add(ReadRequestOf<BatchEvent>(event));
+  }
+  return drafts;
+}
+
+class Batch : public std::enable_shared_from_this<Batch> {
+ public:
+  Batch(Context& context, Call& call, BatchDrafts drafts)
+      : context_(context),
+        call_(call),
+        drafts_(std::move(drafts)),
+        until_(context.backend.now() + kRoomWithin) {}
+
+  Outcome Begin() { return drafts_.valid.empty() ? Answer({}) : Send(); }
+
+ private:
   Outcome Send() {
     context_.backend.user_events()->SendAll(
-        std::span(drafts_).subspan(answer_.ids.size()),
+        std::span(drafts_.valid).subspan(answer_.ids.size()),
         call_.Later([self = shared_from_this()](const UserEvents::SentAll& sent) {
           return self->Take(sent);
         }));
@@ -85,7 +102,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   }
 
   Outcome Answer(core::events::SendResult refusal) {
-    if (refusal.status.ok()) refusal.status = mistake_;
+    if (refusal.status.ok()) refusal.status = drafts_.mistake;
     if (refusal.status.ok()) return MakeReply(std::move(answer_));
     refusal.status = Error::Of(refusal.status).At(absl::StrCat("events[", answer_.ids.size(), "]"));
     Reply reply = RefusalOf(refusal);
@@ -97,9 +114,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
 
   Context& context_;
   Call& call_;
-  Json events_;
-  std::vector<core::events::Draft> drafts_;
-  absl::Status mistake_;  // of the event after the drafts
+  const BatchDrafts drafts_;
   const TimePoint until_;
   Duration pause_ = kFirstLookAfter;
   BatchAnswer answer_;
@@ -108,8 +123,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
 }  // namespace
 
 Outcome SendUserEvents(Context& context, Call& call) {
-  MUSTER_ASSIGN_OR_RETURN(Json events, ReadBatch(call.request().body));
-  return std::make_shared<Batch>(context, call, std::move(events))->Begin();
+  MUSTER_ASSIGN_OR_RETURN(BatchDrafts drafts, ReadDrafts(call.request().body));
+  return std::make_shared<Batch>(context, call, std::move(drafts))->Begin();
 }
 
 }  // namespace muster::api
