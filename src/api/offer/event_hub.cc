@@ -130,10 +130,13 @@ void EventHub::Place(EventAnswer answer, int64_t unix_us, const HostId& member, 
       });
 }
 
-void EventHub::Keep(StreamEvent event) {
+void EventHub::Keep(StreamEvent event, const store::JournalEntry* entry) {
   std::vector<EventReader*> takers;
   index_.Find(event, [&](EventReader* reader) {
-    if (reader->Offer(event)) takers.push_back(reader);
+    const bool is_skipped = entry != nullptr && reader->Skips(*entry);
+    if (!reader->Offer(event, is_skipped)) return;
+    takers.push_back(reader);
+    if (entry != nullptr && !is_skipped && event.data.empty()) event.data = EntryJson(*entry);
   });
   last_ = event.place;
   if (takers.empty()) return;
@@ -155,7 +158,7 @@ void EventHub::Add(EventReader* reader) {
   index_.Add(reader, reader->options_.filter);
   if (++readers_ > 1) return;
   backend_->user_events()->Listen([this](const store::JournalEntry& entry) {
-    if (entry.is_shown) Keep(ToStreamEvent(entry));
+    if (entry.is_shown) Keep(ToStreamEvent(entry), &entry);
   });
 }
 
@@ -193,16 +196,21 @@ Sequence EventReader::place() const {
   return is_live() && unread_.empty() ? std::max(place_, hub_->last_) : place_;
 }
 
-bool EventReader::Offer(const StreamEvent& event) {
-  const bool has_it = !unread_.empty() && unread_.back() == hub_->end();
+bool EventReader::Skips(const store::JournalEntry& entry) const {
+  const std::string& prefix = options_.skip_prefix;
+  return !prefix.empty() && entry.event && entry.event->payload.starts_with(prefix);
+}
+
+bool EventReader::Offer(const StreamEvent& event, bool is_skipped) {
+  const bool has_it = !unread_.empty() && unread_.back().position == hub_->end();
   if (has_it || is_behind() || !options_.filter.Matches(event)) return false;
   place_ = place();  // if it has to go on from disk, then from here
-  unread_.push_back(hub_->end());
+  unread_.push_back({hub_->end(), is_skipped});
   return true;
 }
 
 void EventReader::ForgetUnread() {
-  for (const uint64_t position : unread_) {
+  for (const auto& [position, is_skipped] : unread_) {
     if (position >= hub_->first_) --hub_->log_[position - hub_->first_].unread;
   }
   unread_.clear();
@@ -218,6 +226,9 @@ std::shared_ptr<const SharedEvent> EventReader::NextShared() {
   waits_ = false;
   std::shared_ptr<const SharedEvent> event = TakeOld();
   if (event == nullptr && is_live()) event = TakeNew();
+  if (std::exchange(has_skipped_, false) && event == nullptr) {
+    event = std::make_shared<SharedEvent>(SkippedEvent(*hub_->backend_, place_));
+  }
   waits_ = event == nullptr;
   return event;
 }
@@ -228,7 +239,11 @@ std::shared_ptr<const SharedEvent> EventReader::TakeOld() {
     from_disk_.pop_front();
     place_ = event.place;
     const bool is_wanted = event.time_us >= options_.since_us && options_.filter.Matches(event);
-    if (event.type == "reset" || is_wanted) return std::make_shared<SharedEvent>(std::move(event));
+    if (event.type != "reset" && !is_wanted) continue;
+    if (event.type != "user" || !event.data.empty()) {
+      return std::make_shared<SharedEvent>(std::move(event));
+    }
+    has_skipped_ = true;
   }
   if (place_ < on_disk_until_ && !std::exchange(is_reading_disk_, true)) ReadJournal();
   return nullptr;
@@ -242,12 +257,14 @@ std::shared_ptr<const SharedEvent> EventReader::TakeNew() {
   }
   std::shared_ptr<const SharedEvent> event;
   while (event == nullptr && !unread_.empty()) {
-    EventHub::Kept& kept = hub_->log_[unread_.front() - hub_->first_];
+    const Unread next = unread_.front();
+    EventHub::Kept& kept = hub_->log_[next.position - hub_->first_];
     unread_.pop_front();
     --kept.unread;
     if (kept.event->place <= on_disk_until_) continue;
     place_ = kept.event->place;
-    if (!kept.is_replaced) event = kept.event;
+    has_skipped_ = has_skipped_ || next.is_skipped;
+    if (!kept.is_replaced && !next.is_skipped) event = kept.event;
   }
   hub_->ForgetRead();
   return event;
@@ -263,6 +280,7 @@ void EventReader::ReadJournal() {
     size_t bytes = 0;
     for (const store::JournalEntry& entry : *entries) {
       events.push_back(ToStreamEvent(entry));
+      if (!Skips(entry)) events.back().data = EntryJson(entry);
       bytes += events.back().data.size();
       if (bytes >= kPageBytes) break;
     }

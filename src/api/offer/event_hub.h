@@ -109,7 +109,8 @@ class EventHub {
   // Counts the first sight of a member or a service. True: it needs no event.
   bool SkipsArrival(const char* type, const HostId& member, const std::string& service);
   // Does nothing if no reader wants the event.
-  void Keep(StreamEvent event);
+  // A user event or gap gets its JSON from `entry`, unless all its readers skip it.
+  void Keep(StreamEvent event, const store::JournalEntry* entry = nullptr);
   void Add(EventReader* reader);
   void Remove(EventReader* reader);
   Sequence newest() const { return backend_->user_events()->newest(); }
@@ -147,6 +148,9 @@ class EventReader {
     std::function<void()> wake;
     int64_t since_us = 0;  // leaves out events on disk that are older (wall clock)
     std::shared_ptr<void> cursor = nullptr;  // of UserEvents::HoldCursor
+    // Unless this is empty, user events whose payload starts with it are left out. If no other
+    // event follows them, the reader gets a `skipped` event, so that it can resume after them.
+    std::string skip_prefix = {};
   };
   // `hub` must outlive the reader.
   EventReader(EventHub* hub, Options options);
@@ -167,11 +171,17 @@ class EventReader {
 
  private:
   friend class EventHub;
+  struct Unread {
+    uint64_t position = 0;  // in the hub
+    bool is_skipped = false;
+  };
+
+  bool Skips(const store::JournalEntry& entry) const;
   // The hub is about to keep this event at its end. False: this reader will not take it from there.
-  bool Offer(const StreamEvent& event);
+  bool Offer(const StreamEvent& event, bool is_skipped);
   bool is_live() const { return from_disk_.empty() && place_ >= on_disk_until_; }
   // The hub has dropped an event that this reader wants.
-  bool is_behind() const { return !unread_.empty() && unread_.front() < hub_->first_; }
+  bool is_behind() const { return !unread_.empty() && unread_.front().position < hub_->first_; }
   void ForgetUnread();
   std::shared_ptr<const SharedEvent> TakeOld();
   std::shared_ptr<const SharedEvent> TakeNew();
@@ -185,10 +195,11 @@ class EventReader {
   EventHub* hub_;
   Options options_;
   Sequence place_;
-  Sequence on_disk_until_;  // above place_: there is more to read from disk
-  std::deque<StreamEvent> from_disk_;
+  Sequence on_disk_until_;             // above place_: there is more to read from disk
+  std::deque<StreamEvent> from_disk_;  // Skipped events have no `data`.
   bool is_reading_disk_ = false;
-  std::deque<uint64_t> unread_;  // positions in the hub, for the time after from_disk_
+  std::deque<Unread> unread_;  // for the time after from_disk_
+  bool has_skipped_ = false;   // since the last event that it returned
   bool waits_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for callbacks
 };

@@ -171,29 +171,42 @@ UserEventAnswer RetainedShape(const Backend& backend, const UserEvent& event) {
   return answer;
 }
 
+StreamEvent SkippedEvent(const Backend& backend, const Sequence& place) {
+  return {place, "skipped", DumpJson(ToJson(OfOneStream(backend, place.ToString(), "skipped")))};
+}
+
 StreamEvent ToStreamEvent(const store::JournalEntry& entry) {
-  UserEventAnswer answer;
-  answer.id = entry.place.ToString();
-  answer.time = FormatTime(entry.time_us);
-  answer.from = {entry.sender_name, entry.sender.ToHex()};
   StreamEvent event;
   event.place = entry.place;
   event.member = entry.sender;
   event.time_us = entry.time_us;
   if (entry.kind == store::JournalEntry::Kind::kUser) {
-    AddEvent(*entry.event, &answer);
+    event.type = "user";
     event.name = entry.event->name;
     event.key = entry.event->key;
+  } else {
+    event.type = "gap";
+    event.missed = CountOf(entry);
+  }
+  return event;
+}
+
+std::string EntryJson(const store::JournalEntry& entry) {
+  UserEventAnswer answer;
+  answer.id = entry.place.ToString();
+  answer.time = FormatTime(entry.time_us);
+  answer.from = {entry.sender_name, entry.sender.ToHex()};
+  if (entry.kind == store::JournalEntry::Kind::kUser) {
+    AddEvent(*entry.event, &answer);
   } else {
     answer.type = "gap";
     answer.first = entry.first.ToString();
     answer.last = entry.last.ToString();
-    event.missed = CountOf(entry);
   }
-  event.type = answer.type;
-  event.data.reserve(kBytesBesidePayload + (answer.payload ? answer.payload->size() * 5 / 4 : 0));
-  AppendJson(answer, &event.data);
-  return event;
+  std::string json;
+  json.reserve(kBytesBesidePayload + (answer.payload ? answer.payload->size() * 5 / 4 : 0));
+  AppendJson(answer, &json);
+  return json;
 }
 
 }  // namespace muster::api

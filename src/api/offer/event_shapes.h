@@ -31,8 +31,13 @@ Json HelloShape(const Backend& backend, const Sequence& place, bool has_new_curs
 // The last event of a stream that has lost events because of `why`.
 std::string ResetText(const Backend& backend, const std::string& id, const std::string& why);
 
-// A `user` or `gap` event of the stream.
+// Tells a reader that it has reached `place`, although the last events were not sent to it.
+StreamEvent SkippedEvent(const Backend& backend, const Sequence& place);
+
+// A `user` or `gap` event of the stream. Its `data` is empty, because not every event has a reader.
 StreamEvent ToStreamEvent(const store::JournalEntry& entry);
+// Returns the `data` of that event.
+std::string EntryJson(const store::JournalEntry& entry);
 UserEventAnswer RetainedShape(const Backend& backend, const UserEvent& event);
 
 }  // namespace muster::api

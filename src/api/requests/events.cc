@@ -49,6 +49,15 @@ absl::StatusOr<EventFilter> ParseEventFilter(const RequestTarget& target) {
   return EventFilter::Create(std::move(types), name == nullptr ? "" : *name);
 }
 
+absl::StatusOr<std::string> ParseSkipPrefix(const RequestTarget& target) {
+  constexpr size_t kPrefixBytesMax = 128;
+  const std::string* const prefix = target.Find("skip_prefix");
+  if (prefix == nullptr) return std::string();
+  if (!prefix->empty() && prefix->size() <= kPrefixBytesMax) return *prefix;
+  return Error(errors::kBadParameter, absl::StrCat("skip_prefix has ", prefix->size(), " bytes"),
+               absl::StrCat("use 1 to ", kPrefixBytesMax, " bytes, or omit the parameter"));
+}
+
 // Reads a parameter such as `since`: a duration before now, or a time. Returns the wall clock.
 absl::StatusOr<std::optional<int64_t>> ParseMoment(const Context& context,
                                                    const RequestTarget& target,
@@ -206,6 +215,7 @@ Outcome StreamEvents(Context& context, Call& call) {
   }
   EventReader::Options reader;
   MUSTER_ASSIGN_OR_RETURN(reader.filter, ParseEventFilter(call.target()));
+  MUSTER_ASSIGN_OR_RETURN(reader.skip_prefix, ParseSkipPrefix(call.target()));
   MUSTER_ASSIGN_OR_RETURN(const auto since, ParseMoment(context, call.target(), "since"));
   if (since && has_cursor)
     return Error(errors::kBadParameter, "use either since or cursor, not both");

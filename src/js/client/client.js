@@ -74,25 +74,24 @@ export class Client {
   }
 
   async members({ signal, ...filter } = {}) {
-    const answer = await this.#call('GET', `/v1/members${query(filter)}`, { signal });
-    return this.#list('members', answer);
+    return this.#list('members', await this.#get('members', filter, signal));
   }
 
   async services({ signal, ...filter } = {}) {
-    const answer = await this.#call('GET', `/v1/services${query(filter)}`, { signal });
-    return this.#list('services', answer);
+    return this.#list('services', await this.#get('services', filter, signal));
   }
 
-  owner(key, filter) {
-    return this.#aboutKey('owner', key, filter);
+  async owner(key, { signal, ...filter } = {}) {
+    return this.#get(`owner/${encodeURIComponent(key)}`, filter, signal);
   }
 
-  async owners(key, filter) {
-    return this.#list('owners', await this.#aboutKey('owners', key, filter));
+  async owners(key, { signal, ...filter } = {}) {
+    const answer = await this.#get(`owners/${encodeURIComponent(key)}`, filter, signal);
+    return this.#list('owners', answer);
   }
 
-  async #aboutKey(what, key, { signal, ...filter } = {}) {
-    return this.#call('GET', `/v1/${what}/${encodeURIComponent(key)}${query(filter)}`, { signal });
+  #get(route, filter, signal) {
+    return this.#call('GET', `/v1/${route}${query(filter)}`, { signal });
   }
 
   // Reports the warnings of a response, unless the last response of its kind had them, too.
@@ -123,7 +122,7 @@ export class Client {
 
   async *#watch(what, { signal, ...filter } = {}) {
     const read = (more) => this.#persist(
-      () => this.#call('GET', `/v1/${what}${query({ ...filter, ...more })}`, { signal }), signal);
+      () => this.#get(what, { ...filter, ...more }, signal), signal);
     let seen; // version of the list
     // What is near also changes when a member moves to another zone.
     const moves = filter.near || filter.nearMin ? ['member.updated', 'member.restarted'] : [];
@@ -155,7 +154,7 @@ export class Client {
   }
 
   async retained({ name, signal } = {}) {
-    const answer = await this.#call('GET', `/v1/retained${query({ name })}`, { signal });
+    const answer = await this.#get('retained', { name }, signal);
     return this.#list('events', { ...answer, events: answer.events.map(withPayload) });
   }
 
@@ -171,18 +170,16 @@ export class Client {
   }
 
   async query(name, payload = '', { tags, members, timeout = 5_000, onResult, signal } = {}) {
-    const body = JSON.stringify({
-      name, ...payloadField(payload), tags, members, timeout: `${timeout}ms`,
-    });
+    const body = JSON.stringify(
+      { name, ...payloadField(payload), tags, members, timeout: `${timeout}ms` });
     const headers = { 'content-type': 'application/json' };
-    const progress = {};
-    const options = { headers, body, patience: REQUEST_MS + timeout, signal, progress };
+    const options = { headers, body, patience: REQUEST_MS + timeout, signal, progress: {} };
     const results = [];
     const path = `/v1/queries${query({ stream: 1, negation: negation(tags) })}`;
     for await (const lines of this.#lines('POST', path, options)) {
       for (const line of lines) {
         signal?.throwIfAborted();
-        if (line.asked !== undefined) return withWarning({ ...line, results }, progress);
+        if (line.asked !== undefined) return withWarning({ ...line, results }, options.progress);
         results.push(withPayload(line));
         await onResult?.(results.at(-1));
       }
@@ -284,7 +281,7 @@ export class Client {
   }
 
   // The first result is the event `hello`, when the stream is open.
-  async *#userEvents({ name, cursor, fromStart, signal }) {
+  async *#userEvents({ name, cursor, fromStart, skipPrefix: skip, signal }) {
     const place = { signal, after: undefined };
     const confirmed = { after: undefined, at: Date.now() };
     const confirm = async () => {
@@ -297,14 +294,14 @@ export class Client {
         if (!PASSING.has(error.code) && error.code !== 'not_found') throw error;
       }
     };
-    const filter = { type: 'user', name, cursor, from_start: fromStart && 1 };
+    const filter = { type: 'user', name, cursor, from_start: fromStart && 1, skip_prefix: skip };
     let isOpen = false;
     let host; // The agent gets another id with a new data directory.
     try {
       for await (const events of this.#events(filter, place)) {
         for (const event of events) {
-          if (event.type === 'user' || event.type === 'gap') {
-            yield withPayload(event);
+          if (event.type === 'user' || event.type === 'gap' || event.type === 'skipped') {
+            if (!isSkipped(event, skip)) yield withPayload(event);
             place.after = event.id;
             if (cursor && Date.now() - confirmed.at > CONFIRM_MS) await confirm();
           } else if (event.type === 'hello' && (!place.after || event.self !== host)) {
@@ -326,12 +323,12 @@ export class Client {
   // after the event `place.after`. An agent that has lost its data does not know that event. Then
   // the place is cleared, and events begin at now.
   async *#events(filter, place) {
-    const retries = this.#retries(place.signal);
+    const { signal, isQuiet } = place;
+    const retries = this.#retries(signal);
     for (;;) {
       try {
         const headers = { accept: 'application/jsonl' };
         if (place.after) headers['last-event-id'] = place.after;
-        const { signal, isQuiet } = place;
         const options = { headers, patience: SILENCE_MS, signal, isQuiet };
         for await (const events of this.#lines('GET', `/v1/events${query(filter)}`, options)) {
           retries.reset();
@@ -340,6 +337,7 @@ export class Client {
         throw new MusterError('lost', `the agent at ${this.agent} closed the event stream`);
       } catch (error) {
         if (error.code === 'not_found' && place.after) place.after = undefined;
+        else if (error.message === "unknown parameter 'skip_prefix'") delete filter.skip_prefix;
         else await retries.wait(error);
       }
     }
@@ -455,9 +453,7 @@ export class Client {
   #retries(signal) {
     let attempt = 0;
     return {
-      reset() {
-        attempt = 0;
-      },
+      reset() { attempt = 0; },
       wait: async (error) => {
         if (!PASSING.has(error.code)) throw error;
         attempt += 1;
@@ -491,9 +487,8 @@ class Sender {
       const bytes = utf8Length(json);
       const hasWait = event.wait !== undefined;
       const isSingle = hasWait || (event.retain && bytes > BATCH.retainedBytes);
-      const call = {
-        json, bytes, hasWait, isSingle, patience, retry, signal, resolve, reject, request: null,
-      };
+      const call =
+        { json, bytes, hasWait, isSingle, patience, retry, signal, resolve, reject, request: null };
       if (signal) this.#callsOf(signal).add(call);
       this.#calls.add(call);
       // This call does not wait for the agent, so the calls before it are tried now.
@@ -700,9 +695,8 @@ class Sender {
 
 const batchOf = (calls) => `{"events":[${calls.map(({ json }) => json).join()}]}`;
 
-function utf8Length(text) {
-  return /[\u0080-\uffff]/.test(text) ? new TextEncoder().encode(text).length : text.length;
-}
+const utf8Length = (text) => (
+  /[\u0080-\uffff]/.test(text) ? new TextEncoder().encode(text).length : text.length);
 
 function retryDelay(error, attempt) {
   const longest = Math.min(RETRY_MS.first * 2 ** (attempt - 1), RETRY_MS.longest);
@@ -765,6 +759,12 @@ function detailOf(error) {
 
 function payloadField(payload) {
   return payload instanceof Uint8Array ? { payload_base64: toBase64(payload) } : { payload };
+}
+
+// An agent before 1.0.0 cannot skip events, so the client checks the prefix, too.
+function isSkipped({ type, payload, payload_base64: base64 }, prefix) {
+  if (type !== 'user' || !prefix) return type === 'skipped';
+  return (payload ?? headerText(atob(base64.slice(0, 4 * prefix.length)))).startsWith(prefix);
 }
 
 function withPayload(event) {

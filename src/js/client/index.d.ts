@@ -164,6 +164,11 @@ export interface SubscribeOptions extends Cancellable {
   cursor?: string;
   /** Begins at the oldest event that the agent holds, not at now. */
   fromStart?: boolean;
+  /**
+   * Leaves out events whose payload starts with this text of 1 to 128 bytes. To skip your own
+   * events, start their payloads with an ID of your process. A cursor moves past skipped events.
+   */
+  skipPrefix?: string;
 }
 
 export interface Subscription extends AsyncGenerator<UserEvent | Gap, never, void> {

@@ -22,6 +22,11 @@ module.exports = class Frames {
   #sent = 0;
   #senders = new Map(); // by `from`: its newest frame, and the parts of an unfinished message
 
+  /** @returns {string} the start of each frame of this process, and of no other frame */
+  get ownPrefix() {
+    return this.#start;
+  }
+
   // `message`: a text or bytes.
   pack(message, stamp) {
     const isText = typeof message === 'string';

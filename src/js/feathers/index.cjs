@@ -97,7 +97,8 @@ function connect(app, options, versions) {
 
   const sendStamp = (stamp) => stamp && outbox.push(frames.packStamp(stamp));
   const receive = receiver(app, options, { frames, versions, sendStamp, report });
-  const subscription = muster.then((client) => client.subscribe({ name: key, signal }));
+  const subscription = muster.then(
+    (client) => client.subscribe({ name: key, skipPrefix: frames.ownPrefix, signal }));
   subscription.then(async (events) => {
     sendStamp(versions?.greeting());
     for await (const event of events) {

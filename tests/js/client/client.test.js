@@ -46,6 +46,20 @@ test('a subscription goes on where it was when the connection broke', async () =
   await events.return();
 });
 
+test('the client skips events itself if the agent does not know skip_prefix', async () => {
+  const error = { code: 'bad_request', message: "unknown parameter 'skip_prefix'" };
+  agent.refusals.push([400, {}, { error }]);
+  const events = await muster.subscribe({ skipPrefix: '\u20ac:' });
+  agent.publish({ payload: '\u20ac:text' });
+  agent.publish({ payload_base64: btoa('\xe2\x82\xac:\xff') });
+  agent.publish({ type: 'gap' });
+  agent.publish({ payload: '\u20ac' });
+  assert.equal((await next(events)).type, 'gap');
+  assert.equal((await next(events)).payload, '\u20ac');
+  assert.deepEqual(retries, []);
+  await events.return();
+});
+
 test('an event is confirmed after the loop has handled it', async () => {
   const names = async (stopAt) => {
     const seen = [];

@@ -139,7 +139,8 @@ test('events', PATIENCE, async () => {
   await api.call('sendEvents', { body: { events: [retained] } });
   assert.equal((await api.call('listRetainedEvents', { name: '*' })).events.length, 1);
   let id;
-  for (const way of [{ accept: LINES, cursor: 'c', from_start: true }, { since: '1h' }]) {
+  for (const way of [{ accept: LINES, cursor: 'c', from_start: true },
+    { since: '1h', skip_prefix: 'own:' }]) {
     const types = new Set();
     for await (const event of await api.call('streamEvents', way)) {
       types.add(event.type);
