@@ -224,6 +224,15 @@ std::optional<Failure> CheckMembers(const MembersOptions& options) {
   return std::nullopt;
 }
 
+// `muster wait` counts all members that are up, so it cannot wait for a filtered list.
+std::string RemedyForMemberCount(const MembersOptions& options, int64_t found) {
+  const bool counts_up =
+      options.status.empty() || options.status == "alive" || options.status == "alive,suspect";
+  if (!counts_up || !options.glob.empty() || !options.tags.empty()) return "muster history";
+  return absl::StrCat("muster wait --for 'count",
+                      found < *options.expect ? ">=" : "==", *options.expect, "' --timeout 30s");
+}
+
 Outcome RunMembers(Context& context, const MembersOptions& options) {
   WarnOfFilters(context.output, filters::Names::kMembers, options.glob, options.tags);
   if (options.wait_agree) {
@@ -244,11 +253,9 @@ Outcome RunMembers(Context& context, const MembersOptions& options) {
   const int64_t rows = std::ssize(members->members);
   if (rows == 0) NoteIfVerb(context.output, "members", options.glob);
   if (options.expect.value_or(rows) == rows) return ExitCode::kOk;
-  return Failure{
-      errors::kNotAsExpected,
-      absl::StrCat("expected ", Counted(*options.expect, "member"), ", found ", rows), "",
-      absl::StrCat("muster wait --for 'count",
-                   rows < *options.expect ? ">=" : "==", *options.expect, "' --timeout 30s")};
+  return Failure{errors::kNotAsExpected,
+                 absl::StrCat("expected ", Counted(*options.expect, "member"), ", found ", rows),
+                 "", RemedyForMemberCount(options, rows)};
 }
 
 const CommandText kMembersText = {"members", "[NAME-GLOB]", "list the members and their status",

@@ -158,6 +158,19 @@ std::optional<Failure> CheckServices(const ServicesOptions& options) {
                  "--watch runs until it is stopped", "muster wait --for 'service=web>=2'"};
 }
 
+// Suggests `muster wait` only if it would count the same instances: those of one service that are
+// up.
+std::string RemedyForInstanceCount(const ServicesOptions& options, int64_t found) {
+  const bool is_one_service =
+      !options.glob.empty() && options.glob.find_first_of("*?[") == std::string::npos;
+  const bool is_filtered = (!options.status.empty() && options.status != "up") ||
+                           !options.tags.empty() || !options.member.empty() ||
+                           !options.near.parameter().empty();
+  if (!is_one_service || is_filtered) return "muster history";
+  return absl::StrCat("muster wait --for 'service=", options.glob,
+                      found < *options.expect ? ">=" : "==", *options.expect, "'");
+}
+
 Outcome RunServices(Context& context, const ServicesOptions& options) {
   WarnOfFilters(context.output, filters::Names::kServices, options.glob, options.tags);
   Output& output = context.output;
@@ -182,14 +195,9 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   }
   if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
-  return Failure{
-      errors::kNotAsExpected,
-      absl::StrCat("expected ", Counted(*options.expect, "instance"), ", found ", count), "",
-      absl::StrCat("muster wait --for 'service=",
-                   options.glob.empty() || options.glob.find_first_of("*?[") != std::string::npos
-                       ? "NAME"
-                       : options.glob,
-                   count < *options.expect ? ">=" : "==", *options.expect, "'")};
+  return Failure{errors::kNotAsExpected,
+                 absl::StrCat("expected ", Counted(*options.expect, "instance"), ", found ", count),
+                 "", RemedyForInstanceCount(options, count)};
 }
 
 const CommandText kServicesText = {

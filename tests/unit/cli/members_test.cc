@@ -138,6 +138,11 @@ TEST_F(MembersTest, ExpectComparesRows) {
             "  try: muster wait --for 'count>=4' --timeout 30s\n");
   agent_.On("GET /v1/members?name=x", MembersJson(17, {}));
   EXPECT_EQ(Run("members x --expect=0"), ExitCode::kOk);
+  agent_.On("GET /v1/members?status=failed", MembersJson(17, {}));
+  for (const char* filtered : {"members x --expect=1", "members --status failed --expect=1"}) {
+    EXPECT_EQ(Run(filtered), ExitCode::kNoMatch);
+    EXPECT_TRUE(err_.ends_with("try: muster history\n")) << err_;
+  }
 }
 
 TEST_F(MembersTest, EscapesWhatComesFromTheNetwork) {

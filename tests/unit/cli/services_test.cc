@@ -70,7 +70,7 @@ TEST_F(ServicesTest, CountAndExpect) {
   agent_.On(kPath, Body({kWeb2, kApi}));
   EXPECT_EQ(OutputOf("services --count --expect=2"), "2\n");
   EXPECT_EQ(Run("services --count --expect=3"), ExitCode::kNoMatch);
-  EXPECT_TRUE(HasPart(err_, "expected 3 instances, found 2"));
+  EXPECT_TRUE(HasPart(err_, "expected 3 instances, found 2\n  try: muster history"));
   EXPECT_EQ(Run("services --expect=3 --watch"), ExitCode::kUsage);
 }
 
