@@ -85,9 +85,8 @@ export class Client {
     return this.#get(`owner/${encodeURIComponent(key)}`, filter, signal);
   }
 
-  async owners(key, { signal, ...filter } = {}) {
-    const answer = await this.#get(`owners/${encodeURIComponent(key)}`, filter, signal);
-    return this.#list('owners', answer);
+  async owners(key, { signal, ...rest } = {}) {
+    return this.#list('owners', await this.#get(`owners/${encodeURIComponent(key)}`, rest, signal));
   }
 
   #get(route, filter, signal) {
@@ -281,7 +280,7 @@ export class Client {
   }
 
   // The first result is the event `hello`, when the stream is open.
-  async *#userEvents({ name, cursor, fromStart, skipPrefix: skip, signal }) {
+  async *#userEvents({ name, cursor, fromStart, skipPrefix, signal }) {
     const place = { signal, after: undefined };
     const confirmed = { after: undefined, at: Date.now() };
     const confirm = async () => {
@@ -294,6 +293,7 @@ export class Client {
         if (!PASSING.has(error.code) && error.code !== 'not_found') throw error;
       }
     };
+    const skip = skipPrefix || undefined;
     const filter = { type: 'user', name, cursor, from_start: fromStart && 1, skip_prefix: skip };
     let isOpen = false;
     let host; // The agent gets another id with a new data directory.

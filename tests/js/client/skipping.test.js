@@ -79,3 +79,14 @@ test('an empty or long prefix is rejected', async () => {
       { code: 'bad_request', message: `skip_prefix has ${size} bytes` });
   }
 });
+
+test('an unset prefix skips nothing', async () => {
+  for (const skipPrefix of [null, '']) {
+    const events = await muster.subscribe({ name: 'unset', skipPrefix });
+    await muster.send('unset', 'null');
+    await muster.send('unset', 'last');
+    assert.equal((await next(events)).payload, 'null');
+    assert.equal((await next(events)).payload, 'last');
+    await events.return();
+  }
+});
