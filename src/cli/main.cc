@@ -320,11 +320,10 @@ ExitCode RunCommandLine(const CommandLine& line) {
 }
 
 // A socket or file must not get the number of a closed standard stream: it would receive our
-// output, and libuv aborts when it closes such a number. The substitute is opened in the wrong
-// direction, so that using it still fails.
+// output, and libuv aborts when it closes such a number.
 void ReserveClosedStandardStreams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    if (fcntl(stream, F_GETFD) < 0) open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+    if (fcntl(stream, F_GETFD) < 0) open("/dev/null", O_RDWR);
   }
 }
 

@@ -86,4 +86,5 @@ class DescriptorsTest(RackTest):
         host.start()
         command = host.spawn(*host.command("run --service web:80 -- sh -c 'exit 7'"))
         until(command.poll, 7)
+        self.assertEqual(host.spawn(*host.command("send job")).wait(), 0)
         host.stop()
