@@ -263,8 +263,11 @@ bool Network::PassLines(TimePoint now, int from, int to, size_t bytes, Duration*
   if (!has_slow_lines_) return PassLink(now, from, to, bytes, delay);
   Line* egress = &hosts_[static_cast<size_t>(from)].egress;
   Line* ingress = &hosts_[static_cast<size_t>(to)].ingress;
+  // A line serves packets in the order of sending. If this time included the wait in an earlier
+  // queue, one late packet would block the idle ingress line for all other senders.
+  const TimePoint at_ingress = now + *delay + egress->delay;
   return PassLine(now, bytes, egress, delay) && PassLink(now, from, to, bytes, delay) &&
-         PassLine(now + *delay, bytes, ingress, delay);
+         PassLine(at_ingress, bytes, ingress, delay);
 }
 
 Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string_view bytes) {

@@ -110,6 +110,15 @@ TEST(SlowLineTest, AReceiversLineCountsToo) {
   EXPECT_EQ(network.counts().tail_drops, 1u);
 }
 
+TEST(SlowLineTest, ASendersQueueDoesNotBlockTheReceiversLine) {
+  Network network = MakeQuietNetwork();
+  network.SetHostRate(0, {1'000, 5'000}, {});
+  network.SetHostRate(1, {}, {100'000, 2'000});
+  const std::string bytes(972, 'x');
+  EXPECT_EQ(network.DatagramFate(kSent, 0, 1, bytes).delay[0], kOneWay + Duration::Millis(1010));
+  EXPECT_EQ(network.DatagramFate(kSent, 2, 1, bytes).copies, 1);
+}
+
 TEST(LinkTest, OnlyPacketsBetweenZonesAreDelayedAndCounted) {
   Network network = MakeQuietNetwork();
   network.SetZone(2, 1);
