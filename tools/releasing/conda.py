@@ -68,13 +68,13 @@ def packages() -> list[Package]:
 
 
 def bazel_options() -> list[str]:
-    # Bazel does not notice a new compiler or system header, but it notices a new variable.
+    # Bazel does not notice a new compiler or system header, but it notices a new flag.
     contents = "".join(f"{path.name}\n" for path in _records()) + (HERE / COMPATIBILITY).read_text()
     return [f"--repo_env=CC={tool('gcc')}",
             f"--repo_env=MUSTER_PREFIX={PREFIX}",
             f"--repo_env=CPLUS_INCLUDE_PATH={PREFIX}/include",
             f"--action_env=CPLUS_INCLUDE_PATH={PREFIX}/include",
-            f"--action_env=MUSTER_LIBRARIES={hashlib.sha256(contents.encode()).hexdigest()[:16]}",
+            f"--copt=-DMUSTER_LIBRARIES={hashlib.sha256(contents.encode()).hexdigest()[:16]}",
             # Unlike --copt, this follows the precompiled header, which must come first to be used.
             f"--per_file_copt=.*@-include,{COMPATIBILITY}",
             f"--copt=-fdebug-prefix-map={PREFIX}=/conda", "--linkopt=-Wl,--as-needed",
