@@ -628,8 +628,9 @@ Error OwnServices::FindCause(const Own& own) {
   }
   if (own.is_gone()) {
     return {errors::kNoListener, "no process holds its registration",
-            "start the service again, or run 'muster deregister " + own.order.key().ToArguments() +
-                "'"};
+            "start the service again; if it is already running, look for a failing health check in "
+            "its log; to remove it, run 'muster deregister " +
+                own.order.key().ToArguments() + "'"};
   }
 
   // The caller checks it. Its program need not use TCP, so only a listener proves something.
