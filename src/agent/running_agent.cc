@@ -276,6 +276,8 @@ absl::Status RunningAgent::StartPresence() {
   };
   presence_ = std::make_unique<PresenceKeeper>(std::move(options));
   backend_->set_presence(presence_.get());
+  // A host that has only the new key cannot read a record that is encrypted with the old one.
+  member_.own_keys().OnChange([this] { presence_->RefreshSoon(); });
   return absl::OkStatus();
 }
 

@@ -45,7 +45,7 @@ class PresenceKeeper : public api::Presence {
 
   // Must get every event of the driver.
   void OnEvent(const core::Event& event);
-  // Makes the store read its URL again soon.
+  // Writes the record again soon, with the current URL and encryption key.
   void RefreshSoon();
   // Removes the record if `goodbye`, then closes the store. `closed` runs later, on the loop, after
   // at most two times kCloseMs. clean == false means that a file operation still hangs: then

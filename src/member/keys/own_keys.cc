@@ -151,6 +151,7 @@ void OwnKeys::End(const Request& request, Next next) {
   is_replacing_ = Settle(next.replacement, &ring_);
   // A file that a user has written can end the replacement, and still hold the leaked key.
   if (request.edit == nullptr && ring_.keys().size() < keys_in_file) SaveSwitch();
+  if (has_changed && on_change_) on_change_();
   request.done(status);
 }
 
@@ -175,6 +176,7 @@ void OwnKeys::NoteUse(seal::KeyId id) {
       runtime::LogLine().Add("event", "keys.changed").Add("kept", seal::KeyIdText(id)).text());
   WarnOfUnsavedKeys();
   SaveSwitch();
+  if (on_change_) on_change_();
 }
 
 void OwnKeys::SaveSwitch() {

@@ -65,6 +65,8 @@ class OwnKeys final : public model::Encryption {
   void Watch(const runtime::Driver* driver) { driver_ = driver; }
   // `on_secret` runs before a key is installed, and after the key file was read again.
   void OnSecret(std::function<void()> on_secret) { on_secret_ = std::move(on_secret); }
+  // `on_change` runs after a key has been added, removed, or chosen for encryption.
+  void OnChange(std::function<void()> on_change) { on_change_ = std::move(on_change); }
   // Logs a warning if anybody can control this agent, or a thief can.
   void WarnIfOpen() const;
 
@@ -131,6 +133,7 @@ class OwnKeys final : public model::Encryption {
   runtime::Worker worker_;  // the file can be on another disk than the data folder
   const runtime::Driver* driver_ = nullptr;
   std::function<void()> on_secret_;
+  std::function<void()> on_change_;
   Error error_;  // of the last Reload()
 
   HostId changer_;  // the member whose turn it is

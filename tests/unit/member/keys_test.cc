@@ -130,6 +130,17 @@ TEST_F(OwnKeysTest, AChangeIsOnDiskBeforeItCounts) {
   EXPECT_EQ(folder_.Read("keys"), second_ + first_);
 }
 
+TEST_F(OwnKeysTest, ReportsEachChangeOfTheRing) {
+  std::vector<std::string> rings;
+  keys_.OnChange([&] { rings.push_back(keys_.ring().ToText()); });
+  const seal::KeyRing fresh = RingOf(second_);
+  Apply(KeyChange::Add(fresh.first().Copy()));
+  Apply({KeyChange::Kind::kUse, fresh.first().id()});
+  EXPECT_EQ(Await(1), "");
+  EXPECT_EQ(Reload(), "");
+  EXPECT_EQ(rings, (std::vector<std::string>{first_ + second_, second_ + first_}));
+}
+
 TEST_F(OwnKeysTest, ARefusedOrUnsavedChangeLeavesTheRing) {
   Apply({KeyChange::Kind::kRemove, keys_.ring().first().id()});
   EXPECT_TRUE(errors_.empty()) << "never within the call";
