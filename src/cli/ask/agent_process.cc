@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -17,7 +16,8 @@ namespace muster::cli {
 namespace {
 
 constexpr std::string_view kSocketScheme = "unix:";
-constexpr int kPeerPidfd = 77;  // SO_PEERPIDFD of Linux 6.5, which older headers lack
+constexpr int kPeerPidfd = 77;   // SO_PEERPIDFD of Linux 6.5, which older headers lack
+constexpr int kPidfdOpen = 434;  // likewise SYS_pidfd_open of Linux 5.3
 
 // Empty if the agent has no Unix socket that this command can use.
 std::string LocalSocketOfAgent(Context& context) {
@@ -59,7 +59,7 @@ int OpenPeerProcess(int connection) {
   if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return -1;
   if (peer.pid != 0) {
     if (!CanAwaitProcess(peer.pid)) return -1;
-    return static_cast<int>(syscall(SYS_pidfd_open, peer.pid, 0));
+    return static_cast<int>(syscall(kPidfdOpen, peer.pid, 0));
   }
   // The agent is outside this PID namespace.
   int pidfd = -1;
