@@ -155,7 +155,7 @@ void MemberFile::OnEvent(const core::Event& event) {
 }
 
 void MemberFile::Save() {
-  if (has_file_) file_.WriteWhole();
+  if (has_file_) file_.SaveWhole();
 }
 
 void MemberFile::BeforeVersion() {

@@ -41,9 +41,9 @@ class MemberFile {
   MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers);
 
   void OnEvent(const core::Event& event);
-  // Call this before a shutdown or restart. It rewrites an existing file even if nothing has
-  // changed, because the next start uses the file's modification time to compute how long each
-  // failed or departed member had been gone.
+  // Call this before the flush of a shutdown or restart. It rewrites an existing file even if
+  // nothing has changed, because the next start uses the file's modification time to compute how
+  // long each failed or departed member had been gone.
   void Save();
 
  private:

@@ -141,11 +141,20 @@ void FolderWriter::HurryAll(int rounds) {
   for (const std::function<void()>& hurry : hurry_) {
     if (hurry && rounds > 0) hurry();
   }
+  FinishRound(rounds);
+}
+
+void FolderWriter::FinishRound(int rounds) {
   WaitForDisk();
   // An empty job ends behind all others.
   worker_.Push([] {},
                [this, rounds, flush = flushes_] {
                  if (!flushed_ || flush != flushes_) return;
+                 for (size_t file = 0; file < kFiles; ++file) {
+                   if (!is_unfinished_[file]) continue;
+                   hurry_[file]();
+                   return FinishRound(rounds);
+                 }
                  if (rounds > 0) return HurryAll(rounds - 1);
                  patience_.Stop();
                  std::exchange(flushed_, nullptr)(true);
@@ -165,8 +174,7 @@ KeptFile::KeptFile(FolderWriter* folder, FolderWriter::File file,
       snapshot_(std::move(snapshot)),
       timer_(folder->loop(), runtime::Timer::kBackground) {
   folder_.OnFlush(file, [this] {
-    // The snapshot of a long list is one piece of it, and asks for the next.
-    while (due_ms_ != kSaved) Write();
+    if (due_ms_ != kSaved) Write();
   });
 }
 
@@ -203,6 +211,8 @@ void KeptFile::Write(FolderWriter::Done done) {
     Plan();
     if (done) done(written);
   });
+  // The snapshot of a long list is one piece of it, and asks for the next with Save(0).
+  folder_.SetUnfinished(file_, due_ms_ <= timer_.now_ms());
 }
 
 absl::StatusOr<SavedLines> ReadSavedLines(const std::string& path) {

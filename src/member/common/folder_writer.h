@@ -87,6 +87,9 @@ class FolderWriter {
   // Registers the callback that Flush() and Save() use to start writing the pending changes of
   // `file`.
   void OnFlush(File file, std::function<void()> hurry) { hurry_[file] = std::move(hurry); }
+  // Records whether further pieces of `file` must follow. Flush() then calls the file's callback
+  // for one piece at a time, so that a long list does not block the event loop.
+  void SetUnfinished(File file, bool is_unfinished) { is_unfinished_[file] = is_unfinished; }
   // Writes all pending changes before a restart or shutdown. `flushed` runs later on the loop,
   // unless another Flush() begins first. `clean` is false if a job took longer than `patience_ms`.
   // The caller must then not wait for the event loop to exit, because the stuck job keeps it
@@ -106,6 +109,7 @@ class FolderWriter {
   void Hurry(const std::shared_ptr<Saver>& saver, int rounds);
   void EndLateSaves();
   void HurryAll(int rounds);
+  void FinishRound(int rounds);
   void WaitForDisk();
 
   uv_loop_t* const loop_;
@@ -113,6 +117,7 @@ class FolderWriter {
   model::DataFolderState state_;
   std::array<absl::Status, kFiles> outcomes_;
   std::array<std::function<void()>, kFiles> hurry_;
+  std::array<bool, kFiles> is_unfinished_ = {};
   std::optional<uint64_t> wait_limit_ms_;
   std::shared_ptr<Awaited> awaited_;  // the progress of the job that Await() started last
   uint64_t flushes_ = 0;

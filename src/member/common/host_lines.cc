@@ -181,6 +181,12 @@ FolderWriter::Job KeptLists::NextJob() {
   };
 }
 
+void KeptLists::SaveWhole() {
+  for (HostLines& list : lists_) list.RequestFullRewrite();
+  if (has_more()) again_within_ms_ = KeptFile::kPauseMs;
+  file_.Save(0);
+}
+
 void KeptLists::WriteWhole() {
   while (has_more()) file_.Write();
   for (HostLines& list : lists_) list.RequestFullRewrite();

@@ -76,7 +76,9 @@ class KeptLists {
   // is an index into the constructor's `lists`.
   void NoteChange(size_t list, const HostId& host, uint64_t within_ms);
   uint64_t DelayFor(size_t members) const { return file_.DelayFor(members); }
-  // Immediately queues a full rewrite of all lists. Call it before a shutdown.
+  // Schedules a full rewrite of all lists, which FolderWriter::Flush() completes piece by piece.
+  void SaveWhole();
+  // Immediately queues a full rewrite of all lists. Call it if their sources are about to close.
   void WriteWhole();
 
  private:

@@ -101,6 +101,25 @@ TEST_F(FolderWriterTest, ADiskThatRefusesDelaysNoFlushAndIsTriedAgain) {
   EXPECT_EQ(written_, "a");
 }
 
+TEST_F(FolderWriterTest, AFlushReturnsToTheLoopBetweenThePiecesOfALongList) {
+  constexpr int kPieces = 20;
+  int taken = 0;
+  int written = 0;
+  KeptFile list{&folder_, FolderWriter::kMembers, [&]() -> FolderWriter::Job {
+                  if (++taken < kPieces) list.Save(0);
+                  return [&] {
+                    ++written;
+                    return absl::OkStatus();
+                  };
+                }};
+  list.Save(KeptFile::kPauseMs);
+  std::optional<int> written_at_end;
+  folder_.Flush([&](bool) { written_at_end = written; }, runtime::Loop::kLimitMs);
+  EXPECT_EQ(taken, 1);
+  EXPECT_TRUE(loop_.RunUntil([&] { return written_at_end.has_value(); }));
+  EXPECT_EQ(written_at_end, kPieces);
+}
+
 TEST_F(FolderWriterTest, AFlushWaitsForTheJobThatFollowsItsLastWrite) {
   int open = 0;
   const auto close = [&](const absl::Status&) {

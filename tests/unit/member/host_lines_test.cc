@@ -120,6 +120,13 @@ TEST_F(HostLinesTest, AFlushWaitsForTheLastPieceOfALongList) {
   lists.NoteChange(0, HostId{1, 1}, KeptFile::kPauseMs);
   EXPECT_TRUE(Flush(loop, writer));
   EXPECT_TRUE(IsTrue());
+  // The second rewrite is requested after the first has taken the lines of this host.
+  lists.SaveWhole();
+  Set(1, "last");
+  lists.SaveWhole();
+  EXPECT_TRUE(Flush(loop, writer));
+  EXPECT_TRUE(IsTrue());
+  EXPECT_FALSE(std::filesystem::exists(changes_));
 }
 
 }  // namespace
