@@ -75,8 +75,9 @@ test('skipped events move the cursor, and are no gap after a restart', async (t)
 
 test('an empty or long prefix is rejected', async () => {
   for (const size of [0, 129]) {
-    await assert.rejects(muster.subscribe({ skipPrefix: 'x'.repeat(size) }),
-      { code: 'bad_request', message: `skip_prefix has ${size} bytes` });
+    const response = await get(`/v1/events?skip_prefix=${'x'.repeat(size)}`);
+    assert.equal(response.statusCode, 400);
+    assert.equal((await json(response)).error.message, `skip_prefix has ${size} bytes`);
   }
 });
 
