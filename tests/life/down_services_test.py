@@ -127,6 +127,7 @@ class DownServicesTest(RackTest):
         host.says("deregister web:8080", 0)
         until(lambda: reasons(late), {})
 
+    @timing.test(limit=0.2)  # muster run waits 0.5 s for the agent to take its last status
     def test_a_failure_during_startup_stays_listed(self):
         host, = self.rack.start(1)
         run_until_told(host, "shop:1", 0)[1]()
