@@ -36,6 +36,7 @@ class FilesTest(LibraryTest):
         names = [line.split()[-1] for line in lines.splitlines()]
         versions = {"MUSTER_0", "MUSTER_0.11"}  # only the GNU linkers add symbols for these
         self.assertEqual(sorted({name.split("@@")[0] for name in names} - versions), functions())
+        self.assertEqual({name.split("@@")[1] for name in names if "@@" in name}, versions)
         self.assertIn("muster_open@@MUSTER_0", names)
         self.assertIn("muster_owners@@MUSTER_0.11", names)
 
