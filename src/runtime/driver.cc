@@ -76,7 +76,6 @@ struct Driver::Impl : StreamTable::Handler {
   // Carries out the `effects` of the core's last call, sets the timer, and calls the listeners.
   void Flush();
   void CarryOut();
-  void SendDatagrams();
   void Tell(TimePoint at, const core::Event& event);
 
   uv_loop_t* loop;
@@ -91,7 +90,6 @@ struct Driver::Impl : StreamTable::Handler {
 
   std::shared_ptr<StandIn> stand_in;  // until the first turn of the loop
   UdpSocket udp;
-  TimePoint burst_until;
   Sealing sealing;
   StreamTable streams;
   DrainTimer timer;
@@ -258,24 +256,6 @@ void Driver::Impl::Flush() {
   events.Dispatch();
 }
 
-// Segmentation offload is used only for a short time after several user events have arrived
-// together. OFFLOAD.md explains why.
-void Driver::Impl::SendDatagrams() {
-  constexpr Duration kBurstLasts = Duration::Seconds(1);
-  const auto is_user_event = [](const core::EventReport& report) {
-    return report.kind == core::EventReport::Kind::kEvent && report.part != core::kServicesPart;
-  };
-  if (std::ranges::count_if(effects.event_reports(), is_user_event) > 1) {
-    burst_until = MonotonicNow() + kBurstLasts;
-  }
-  if (effects.datagrams().size() > 1 && MonotonicNow() < burst_until) udp.BeginBurst();
-  for (const core::Effects::Datagram& datagram : effects.datagrams()) {
-    AddIpv6ForMember(datagram.to);
-    sealing.Send(datagram, effects.bytes(datagram), &udp);
-  }
-  udp.EndBurst();
-}
-
 void Driver::Impl::CarryOut() {
   if (effects.empty()) return;
   if (credentials.encryption != seal::Encryption::kOff) {
@@ -284,7 +264,10 @@ void Driver::Impl::CarryOut() {
       node->RenewEpoch(now, effects);
     sealing.set_level(node->members().level());
   }
-  SendDatagrams();
+  for (const core::Effects::Datagram& datagram : effects.datagrams()) {
+    AddIpv6ForMember(datagram.to);
+    sealing.Send(datagram, effects.bytes(datagram), &udp);
+  }
   for (const core::Effects::StreamAction& action : effects.stream_actions()) {
     switch (action.verb) {
       case core::Effects::StreamVerb::kOpen:

@@ -2,7 +2,6 @@
 
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
-#include <netinet/udp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -26,9 +25,6 @@ constexpr int kReceiveBufferBytes = 1 << 20;
 // Packets for unresolved next hops may fill one of so many parts of the send buffer. It must be
 // less than half, because Linux reports a socket as writable only below that.
 constexpr uint32_t kSendBufferParts = 8;
-// A batch is meant for the fragments of one bundle, so a smaller datagram does not start one.
-constexpr size_t kSegmentsMax = 8;
-constexpr size_t kSegmentBytesMin = 850;
 
 bool HasSendBacklog(int fd) {
   uint32_t memory[SK_MEMINFO_VARS] = {};
@@ -62,28 +58,23 @@ bool BorrowPort(int fd, bool ipv6_socket, int owner, uint16_t port) {
   return is_bound;
 }
 
-// False if the kernel has not taken the packet. `from` and `to` are of the socket's family; if
-// `from` is all zeros, the kernel chooses the source. Unless `segment_bytes` is 0, the kernel
-// splits `bytes` into datagrams of that size, and takes either all of them or none.
-bool SendFrom(int fd, const sockaddr_storage& from, sockaddr_storage to, std::string_view bytes,
-              uint16_t segment_bytes = 0) {
-  alignas(
-      cmsghdr) char control[CMSG_SPACE(sizeof(in6_pktinfo)) + CMSG_SPACE(sizeof(uint16_t))] = {};
+// False if the kernel has not taken the packet. `from` and `to` are of the socket's family.
+bool SendFrom(int fd, const sockaddr_storage& from, sockaddr_storage to, std::string_view bytes) {
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(in6_pktinfo))] = {};
   iovec data = {const_cast<char*>(bytes.data()), bytes.size()};
-  msghdr message = {&to, sizeof to, &data, 1, control, 0, 0};
+  msghdr message = {&to, sizeof to, &data, 1, control, sizeof control, 0};
   const auto attach = [&](int level, int type, const auto& info) {
-    auto* const header = reinterpret_cast<cmsghdr*>(control + message.msg_controllen);
+    cmsghdr* const header = CMSG_FIRSTHDR(&message);
     header->cmsg_len = CMSG_LEN(sizeof info);
     header->cmsg_level = level;
     header->cmsg_type = type;
-    std::memcpy(control + message.msg_controllen + CMSG_LEN(0), &info, sizeof info);
-    message.msg_controllen += CMSG_SPACE(sizeof info);
+    std::memcpy(control + CMSG_LEN(0), &info, sizeof info);
+    message.msg_controllen = CMSG_SPACE(sizeof info);
   };
-  if (segment_bytes != 0) attach(IPPROTO_UDP, UDP_SEGMENT, segment_bytes);
   if (from.ss_family == AF_INET) {
     attach(IPPROTO_IP, IP_PKTINFO,
            in_pktinfo{0, reinterpret_cast<const sockaddr_in&>(from).sin_addr, {}});
-  } else if (from.ss_family == AF_INET6) {
+  } else {
     attach(IPPROTO_IPV6, IPV6_PKTINFO,
            in6_pktinfo{reinterpret_cast<const sockaddr_in6&>(from).sin6_addr, 0});
   }
@@ -136,10 +127,6 @@ void UdpSocket::Configure() {
     setsockopt(fd_, SOL_SOCKET, SO_RCVBUF, &kReceiveBufferBytes, sizeof kReceiveBufferBytes);
   }
   ForbidFragments(fd_, !bound_.is_v4());
-  // Linux before 4.18 would ignore UDP_SEGMENT in sendmsg(), and send a batch as one datagram.
-  int segment_bytes = 0;
-  socklen_t size = sizeof segment_bytes;
-  can_segment_ = getsockopt(fd_, IPPROTO_UDP, UDP_SEGMENT, &segment_bytes, &size) == 0;
 }
 
 absl::Status UdpSocket::StartReading(OnPacket on_packet, OnLateSend on_late_send) {
@@ -171,71 +158,23 @@ void UdpSocket::OnReceive(uv_udp_t* handle, ssize_t size, const uv_buf_t* buffer
   self->on_packet_(FromSockaddr(from), std::string_view(buffer->base, static_cast<size_t>(size)));
 }
 
-Address UdpSocket::SourceFor(const Address& to) const {
-  const Address& from = source_.is_set() && CanReach(source_, to) ? source_ : bound_;
-  return from.is_v4() == to.is_v4() ? from : Address::V4(INADDR_ANY, 0);  // bound to [::]
-}
-
 // Linux charges a packet to its socket until the next hop is resolved, or for 3 s if that host is
 // down. So such a packet gets a socket of its own. The kernel still sends it after close().
-bool UdpSocket::NeedsOwnSocket(const Address& to) const {
-  return (queued_ > 0 || HasSendBacklog(fd_)) && CanReach(bound_, to) &&
-         IsNextHopUnresolved(SourceFor(to), to);
-}
-
 bool UdpSocket::SendAsideIfUnresolved(const Address& to, std::string_view bytes) const {
-  if (!NeedsOwnSocket(to)) return false;
+  if ((queued_ == 0 && !HasSendBacklog(fd_)) || !CanReach(bound_, to)) return false;
   const bool ipv6 = !to.is_v4();
+  Address from = source_.is_set() && CanReach(source_, to) ? source_ : bound_;
+  if (from.is_v4() != to.is_v4()) from = Address::V4(INADDR_ANY, 0);  // bound to [::]
+  if (!IsNextHopUnresolved(from, to)) return false;
   const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return false;
   const absl::Cleanup close_it = [fd] { close(fd); };
   ForbidFragments(fd, ipv6);
   return BorrowPort(fd, ipv6, fd_, bound_.port()) &&
-         SendFrom(fd, ToSockaddr(SourceFor(to), ipv6), ToSockaddr(to, ipv6), bytes);
+         SendFrom(fd, ToSockaddr(from, ipv6), ToSockaddr(to, ipv6), bytes);
 }
 
 void UdpSocket::Send(const Address& to, std::string_view bytes, uint32_t probe_sequence) {
-  const bool may_wait = is_in_burst_ && probe_sequence == 0;
-  if (!may_wait || !FitsBatch(to, bytes.size())) {
-    FlushBatch();
-    if (!may_wait || bytes.size() < kSegmentBytesMin) return SendOne(to, bytes, probe_sequence);
-    batch_to_ = to;
-    segment_bytes_ = bytes.size();
-  }
-  batch_.append(bytes);
-  if (bytes.size() < segment_bytes_ || batch_.size() == kSegmentsMax * segment_bytes_) FlushBatch();
-}
-
-void UdpSocket::EndBurst() {
-  is_in_burst_ = false;
-  FlushBatch();
-}
-
-bool UdpSocket::FitsBatch(const Address& to, size_t size) const {
-  return !batch_.empty() && to == batch_to_ && size > 0 && size <= segment_bytes_;
-}
-
-void UdpSocket::FlushBatch() {
-  if (batch_.size() > segment_bytes_ && SendSegmented()) {
-    counters_.packets_out += (batch_.size() + segment_bytes_ - 1) / segment_bytes_;
-    counters_.bytes_out += batch_.size();
-  } else {
-    for (size_t at = 0; at < batch_.size(); at += segment_bytes_) {
-      SendOne(batch_to_, std::string_view(batch_).substr(at, segment_bytes_), 0);
-    }
-  }
-  batch_.clear();
-}
-
-bool UdpSocket::SendSegmented() const {
-  if (queued_ > 0 || NeedsOwnSocket(batch_to_)) return false;
-  const bool ipv6 = !bound_.is_v4();
-  const bool has_source = source_.is_set() && CanReach(source_, batch_to_);
-  return SendFrom(fd_, has_source ? ToSockaddr(source_, ipv6) : sockaddr_storage{},
-                  ToSockaddr(batch_to_, ipv6), batch_, static_cast<uint16_t>(segment_bytes_));
-}
-
-void UdpSocket::SendOne(const Address& to, std::string_view bytes, uint32_t probe_sequence) {
   const sockaddr_storage remote = ToSockaddr(to, !bound_.is_v4());
   const auto* target = reinterpret_cast<const sockaddr*>(&remote);
   const uv_buf_t buffer =

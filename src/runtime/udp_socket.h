@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -44,10 +43,6 @@ class UdpSocket {
   absl::Status Open(uv_loop_t* loop, const Address& bind, int taken_over = -1);
   absl::Status StartReading(OnPacket on_packet, OnLateSend on_late_send);
   void Send(const Address& to, std::string_view bytes, uint32_t probe_sequence);
-  // Between these calls, Send() may hold back large datagrams for one address, in order to pass
-  // them to the kernel together. Their order and contents do not change. See OFFLOAD.md.
-  void BeginBurst() { is_in_burst_ = can_segment_; }
-  void EndBurst();
   // Packets leave from this IP, if the kernel allows it. Unset: the kernel chooses.
   void set_source(const Address& source) { source_ = source; }
   // Whether a packet waits in the kernel.
@@ -71,12 +66,6 @@ class UdpSocket {
   int Bind(uv_loop_t* loop, const Address& bind, int taken_over);
   void Configure();
   absl::Status Read();
-  void SendOne(const Address& to, std::string_view bytes, uint32_t probe_sequence);
-  bool FitsBatch(const Address& to, size_t size) const;
-  void FlushBatch();
-  bool SendSegmented() const;
-  Address SourceFor(const Address& to) const;
-  bool NeedsOwnSocket(const Address& to) const;
   bool SendAsideIfUnresolved(const Address& to, std::string_view bytes) const;
   void Queue(const sockaddr* to, std::string_view bytes, uint32_t probe_sequence);
 
@@ -86,12 +75,6 @@ class UdpSocket {
   Address source_;
   Counters counters_;
   size_t queued_ = 0;
-  bool can_segment_ = false;
-  bool is_in_burst_ = false;
-  // The datagrams that are held back. Each has `segment_bytes_`, but the last one may be shorter.
-  std::string batch_;
-  size_t segment_bytes_ = 0;
-  Address batch_to_;
   OnPacket on_packet_;
   OnLateSend on_late_send_;
   char buffer_[kReceiveBytes];

@@ -39,14 +39,6 @@ class BurstsTest(RackTest):
         until(lambda: seen() == [str(number) for number in range(12_000)])
         assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
 
-    def test_a_burst_arrives_if_a_filter_drops_the_batches_of_segmentation_offload(self):
-        sender, reader = self.rack.start(2, SMALL_HISTORY)
-        seen = follow(reader)
-        reader.drop("udp length > 1400 counter")
-        send_lines(sender, 3000)
-        until(lambda: seen() == [str(number) for number in range(3000)])
-        reader.sh("nft list ruleset | grep -q 'packets [1-9]'")
-
     def test_a_reader_with_a_cursor_gets_a_burst_and_confirms_it_in_few_requests(self):
         sender, reader = self.rack.start(2, SMALL_HISTORY)
         seen = follow(reader, "--cursor=audit", "--verbose")

@@ -9,10 +9,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#if !__GLIBC_PREREQ(2, 29)
-#define UDP_SEGMENT 103
-#endif
-
 #if !__GLIBC_PREREQ(2, 30)
 inline ssize_t getdents64(int directory, void* entries, size_t size) {
   return syscall(SYS_getdents64, directory, entries, size);
