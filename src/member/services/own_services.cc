@@ -313,6 +313,14 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
     MUSTER_RETURN_IF_ERROR(MakeRoom());
   } else if (known->second.owner == Owner::kConfig) {
     return InConfigFile(TextOf(order), "change it there, or use another name or port");
+  } else if (holder != 0 && known->second.owner == Owner::kApi &&
+             order.reason.starts_with(model::kApplicationFailed) &&
+             order.status == ServiceStatus::kDown) {
+    // `muster run` reports an application that never came up, and is about to disconnect.
+    return Error(errors::kServiceHeld,
+                 TextOf(order) + " is registered through the API, and a failed start does not "
+                                 "replace it",
+                 "deregister it first, or use another name or port");
   } else if (const Holder other = known->second.holder;
              holder != 0 && other != 0 && other != holder) {
     const ServiceStatus status = known->second.order.status;

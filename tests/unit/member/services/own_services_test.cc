@@ -166,6 +166,20 @@ TEST_F(OwnServicesTest, AFailedApplicationStaysUntilForgetAfterAndBlocksNothing)
   EXPECT_TRUE(Until("99 up"));
 }
 
+TEST_F(OwnServicesTest, AFailedStartDoesNotReplaceAnApiRegistration) {
+  const Listener server;
+  Order registered = Web(server.port);
+  registered.check = "tcp";
+  EXPECT_TRUE(services_->Put(registered, 0).ok());
+  Order failed = Web(server.port);
+  failed.status = ServiceStatus::kDown;
+  failed.reason = "the application failed with exit code 1";
+  EXPECT_TRUE(Error::Of(services_->Put(failed, 7)).Is(errors::kServiceHeld));
+  services_->Release(failed.key(), 7);
+  Until(absl::StrCat(server.port, " up"));
+  EXPECT_TRUE(services_->Put(Web(server.port), 8).ok()) << "a healthy application takes over";
+}
+
 TEST_F(OwnServicesTest, TwoOwnersOfOneServiceAreRefused) {
   services_->Start({Configured(81)}, {}, false);
   EXPECT_TRUE(services_->Put(Web(), 7).ok());
