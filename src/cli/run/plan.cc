@@ -26,6 +26,8 @@ namespace {
 
 constexpr Duration kDrain = Duration::Seconds(1);
 constexpr Duration kStopTimeout = Duration::Seconds(60);
+// A supervisor cannot restart the service until `muster run` has exited.
+constexpr Duration kCrashTimeout = Duration::Seconds(5);
 constexpr Duration kStopTimeoutMin = Duration::Seconds(1);
 constexpr Duration kStopTimeoutMax = Duration::Seconds(86'400);
 constexpr char kExample[] = "muster run --service web:8080 --tag role=web -- ./server";
@@ -89,6 +91,7 @@ std::optional<Failure> ReadEnds(const RunOptions& options, Plan* plan) {
                     "use TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL");
   }
   plan->stop_timeout = options.stop_timeout.value_or(kStopTimeout);
+  plan->crash_timeout = options.stop_timeout.value_or(kCrashTimeout);
   if (plan->stop_timeout < kStopTimeoutMin || plan->stop_timeout > kStopTimeoutMax) {
     return BadValue("--stop-timeout", FormatDuration(plan->stop_timeout), "",
                     "use a duration from 1s to 24h");

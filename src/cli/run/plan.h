@@ -44,6 +44,7 @@ struct Plan {
   Duration every;
   Duration drain;
   Duration stop_timeout;        // for the processes that outlive the command
+  Duration crash_timeout;       // the same, if the command has failed without a stop request
   int stop_signal = 0;          // for the program; 0: the signal that we got
   bool ends_with_host = false;  // if that is isolated or evicted
   std::vector<std::string> command;

@@ -135,7 +135,7 @@ class Reaper {
       const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
       if (!stop_ && sent_to_wrappers_.contains({child, signal})) ReplaceWrapper(signal);
       if (commands_.empty()) {
-        exited_at_ = MonotonicNow();
+        waiting_since_ = MonotonicNow();
         Report({ReaperReport::kExited, status});
       } else {
         death_signal_.SetTarget(*commands_.begin());
@@ -195,8 +195,10 @@ class Reaper {
     sigset_t pending;
     sigpending(&pending);
     if (commands_.empty() && sigismember(&pending, signal) == 1) cause = Cause::kGroupSignal;
+    timeout_ = cause == Cause::kCrash ? app_.crash_timeout : app_.stop_timeout;
+    waiting_since_ = MonotonicNow();
     stop_.emplace(
-        &commands_, signal, std::min(kFinishTime, app_.stop_timeout / 2),
+        &commands_, signal, std::min(kFinishTime, timeout_ / 2),
         [this](pid_t process, int number) {
           if (kill(process, number) == 0 || errno != EPERM) return;
           app_.print(absl::StrCat("warning: no permission to signal process ", process,
@@ -213,10 +215,10 @@ class Reaper {
     const StopSequence::Processes remaining = stop_->Remaining(trees);
     if (remaining.empty()) {
       is_done_ = true;
-    } else if (now - exited_at_ >= app_.stop_timeout) {
+    } else if (now - waiting_since_ >= timeout_) {
       Kill(remaining, now);
-    } else if (now - exited_at_ >= kNameRemainingAfter && !std::exchange(has_named_, true)) {
-      app_.print(absl::StrCat("waiting up to ", FormatDuration(app_.stop_timeout),
+    } else if (now - waiting_since_ >= kNameRemainingAfter && !std::exchange(has_named_, true)) {
+      app_.print(absl::StrCat("waiting up to ", FormatDuration(timeout_),
                               " (--stop-timeout) for ", NameProcesses(remaining), " to exit"));
     }
   }
@@ -226,8 +228,8 @@ class Reaper {
     if (!killed_at_) {
       killed_at_ = now;
       app_.print(absl::StrCat("warning: killing ", NameProcesses(remaining), ", still running ",
-                              FormatDuration(app_.stop_timeout),
-                              " after the command exited; to wait longer, raise --stop-timeout"));
+                              FormatDuration(timeout_),
+                              " after the command exited; use --stop-timeout to wait longer"));
     } else if (now - *killed_at_ >= kWaitAfterKill) {
       app_.print("warning: could not kill " + NameProcesses(remaining));
       is_done_ = true;
@@ -242,7 +244,8 @@ class Reaper {
   std::set<pid_t> commands_;  // the running command, or the orphans that have replaced it
   std::set<std::pair<pid_t, int>> sent_to_wrappers_;
   std::optional<StopSequence> stop_;
-  TimePoint exited_at_;
+  Duration timeout_;
+  TimePoint waiting_since_;  // the command's exit or the start of the stop, whichever was later
   std::optional<TimePoint> killed_at_;
   bool has_named_ = false;
   bool is_done_ = false;

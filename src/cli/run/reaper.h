@@ -28,6 +28,7 @@ struct Application {
   // How long the application's other processes may run after the command has exited, before they
   // get SIGKILL.
   Duration stop_timeout = {};
+  Duration crash_timeout = {};     // replaces `stop_timeout` if nobody requested the stop
   std::string notify_socket = {};  // the command's $NOTIFY_SOCKET; inherited if empty
   std::function<void(const std::string& line)> print = [](const std::string&) {};
 };

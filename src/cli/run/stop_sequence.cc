@@ -11,6 +11,7 @@ StopSequence::StopSequence(const std::set<pid_t>* commands, int signal, Duration
     : commands_(commands), signal_(signal), finish_time_(finish_time), send_(std::move(send)) {}
 
 void StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) {
+  has_crashed_ = cause == Cause::kCrash;
   NoteServers(trees);
   for (const ProcessTree* process : Remaining(trees)) {
     initial_.insert(process->id);
@@ -23,9 +24,10 @@ void StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) 
     for (const pid_t command : *commands_) send_(command, signal_);
   }
   // A command that has crashed, or that ignores the signal, has certainly not forwarded it.
-  if (cause == Cause::kCrash || !commands_->empty()) {
+  if (has_crashed_ || !commands_->empty()) {
     for (const ProcessTree* target : Targets(trees)) {
-      if (HasServer(*target)) SignalOnce(*target);
+      // A logger must first write the output that explains the crash.
+      if (HasServer(*target) || (has_crashed_ && !target->reads_pipe)) SignalOnce(*target);
     }
   }
   Step(trees, now);
@@ -79,7 +81,7 @@ bool StopSequence::Belongs(const ProcessTree& process) const {
 }
 
 // The processes whose turn it is. Servers go first, because they may need the others, such as a
-// logger or a database proxy, to finish their requests.
+// logger or a database proxy, to finish their requests. After a crash, there is no time for that.
 StopSequence::Processes StopSequence::Targets(const ProcessTrees& trees) const {
   Processes targets;
   for (const ProcessTree& process : trees) {
@@ -91,7 +93,7 @@ StopSequence::Processes StopSequence::Targets(const ProcessTrees& trees) const {
   }
   Processes servers = targets;
   std::erase_if(servers, [this](const ProcessTree* target) { return !HasServer(*target); });
-  return servers.empty() ? targets : servers;
+  return servers.empty() || has_crashed_ ? targets : servers;
 }
 
 void StopSequence::AddTarget(const ProcessTree& process, Processes* targets) const {

@@ -70,6 +70,7 @@ class StopSequence {
   // the command is a wrapper around a server (a process that uses the service's port), and cleared
   // once this class has to signal a server or another wrapper directly.
   bool command_forwards_ = false;
+  bool has_crashed_ = false;
 };
 
 }  // namespace muster::cli

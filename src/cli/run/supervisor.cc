@@ -60,7 +60,7 @@ std::vector<OptionDef> RunDefs(RunOptions* values) {
                 SpanSetter(&values->drain)},
                {"--stop-timeout", "DURATION",
                 "how long to wait for processes that outlive the command, before they are killed; "
-                "1s to 24h; default: 1m",
+                "1s to 24h; default: 1m, or 5s after a crash",
                 SpanSetter(&values->stop_timeout)}});
   defs.push_back({"--tag", "K=V",
                   "set a tag on the service; the value is optional; can be repeated",
@@ -137,7 +137,7 @@ void Supervisor::Launch(const Result<Address>& host) {
   const int error = program_.Start(
       loop_,
       {plan_.command, signals_.blocked_before(), plan_.port, AnyHasPort(sockets_, plan_.port),
-       StopSignal(SIGTERM), plan_.stop_timeout, notifications_.Open(),
+       StopSignal(SIGTERM), plan_.stop_timeout, plan_.crash_timeout, notifications_.Open(),
        [this](const std::string& line) { output_->Talk(TerminalSafe(line)); }},
       {[this](const ChildProgram::End& end) { HandleEnd(end); },
        [this](const ChildProgram::End& end) { Close(FinalReason(end, false)); }});
@@ -194,6 +194,8 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
   const bool asks_to_stop = signal.number == SIGTERM || signal.number == SIGINT;
   // A terminal sends SIGWINCH for each new size of its window.
   const bool stops = asks_to_stop || (signal.number == plan_.stop_signal && !signal.is_resize);
+  // After a crash, the processes already have the stop signal, and a second one could abort them.
+  if (stops && std::exchange(is_stop_unrequested_, false)) return;
   if (stops && has_it_already) program_.Request(ReaperRequest::kStopFromTerminal, signal.number);
   if (stops && !is_stopping_) return Drain(has_it_already ? 0 : StopSignal(signal.number));
   if (stops && drain_.is_active()) {
@@ -242,6 +244,7 @@ void Supervisor::HandleEnd(const ChildProgram::End& end) {
     return program_.Request(ReaperRequest::kStop, StopSignal(SIGTERM));
   }
   registration_.End(reason);
+  is_stop_unrequested_ = true;
   // The starter of a daemon exits with 0, and so does nginx's old master after an upgrade.
   program_.Request(end.exit_code == 0 ? ReaperRequest::kDetach : ReaperRequest::kStopAfterCrash,
                    StopSignal(SIGTERM));

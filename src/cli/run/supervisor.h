@@ -61,6 +61,7 @@ class Supervisor {
   Health health_;
   runtime::Timer drain_{loop_};
   bool is_stopping_ = false;          // it got a signal to stop, or will get it
+  bool is_stop_unrequested_ = false;  // the command has exited, and no stop request has come since
   bool was_port_free_ = false;        // before the program started
   std::optional<ExitCode> own_exit_;  // we end the program, for this reason
   int exit_code_ = 0;

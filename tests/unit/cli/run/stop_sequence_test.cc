@@ -83,9 +83,13 @@ TEST_F(StopSequenceTest, TimeAloneNeverBypassesTheCommand) {
   EXPECT_EQ(signalled_, Ids{});
 }
 
-TEST_F(StopSequenceTest, TheWorkersOfACrashedMasterAreSignalledAtOnce) {
+TEST_F(StopSequenceTest, AfterACrashOnlyALoggerIsNotSignalledImmediately) {
   commands_.clear();
-  EXPECT_EQ(Begin({Server(11), Server(12), Plain(20)}, Cause::kCrash), (Ids{11, 12}));
+  const ProcessTrees orphans = {
+      Server(11), Server(12), WithHandler(20), {.id = 21, .reads_pipe = true}};
+  EXPECT_EQ(Begin(orphans, Cause::kCrash), (Ids{11, 12, 20}));
+  stop_.Step(orphans, now_ + kFinishTime);
+  EXPECT_EQ(signalled_, Ids{21}) << "it must not wait for the servers";
 }
 
 TEST_F(StopSequenceTest, ASignalFromTheTerminalIsNotRepeated) {
