@@ -204,13 +204,21 @@ class Reaper {
           app_.print(absl::StrCat("warning: no permission to signal process ", process,
                                   "; start 'muster run' as the user of that process, or as root"));
         });
-    stop_->Begin(Snapshot(), cause, MonotonicNow());
+    const ProcessTrees trees = Snapshot();
+    NameStoppedJobs(stop_->Begin(trees, cause, MonotonicNow()));
+  }
+
+  void NameStoppedJobs(const StopSequence::Processes& jobs) const {
+    if (jobs.empty()) return;
+    app_.print(absl::StrCat("stopping ", NameProcesses(jobs),
+                            ", which the command left running; to keep a background job running, "
+                            "start it with 'setsid'"));
   }
 
   void ContinueStop() {
     const ProcessTrees trees = Snapshot();
     const TimePoint now = MonotonicNow();
-    stop_->Step(trees, now);
+    NameStoppedJobs(stop_->Step(trees, now));
     if (!commands_.empty()) return;
     const StopSequence::Processes remaining = stop_->Remaining(trees);
     if (remaining.empty()) {

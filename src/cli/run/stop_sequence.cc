@@ -10,7 +10,7 @@ StopSequence::StopSequence(const std::set<pid_t>* commands, int signal, Duration
                            Send send)
     : commands_(commands), signal_(signal), finish_time_(finish_time), send_(std::move(send)) {}
 
-void StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) {
+StopSequence::Processes StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) {
   has_crashed_ = cause == Cause::kCrash;
   NoteServers(trees);
   for (const ProcessTree* process : Remaining(trees)) {
@@ -30,15 +30,16 @@ void StopSequence::Begin(const ProcessTrees& trees, Cause cause, TimePoint now) 
       if (HasServer(*target) || (has_crashed_ && !target->reads_pipe)) SignalOnce(*target);
     }
   }
-  Step(trees, now);
+  return Step(trees, now);
 }
 
-void StopSequence::Step(const ProcessTrees& trees, TimePoint now) {
+StopSequence::Processes StopSequence::Step(const ProcessTrees& trees, TimePoint now) {
   NoteServers(trees);
   for (const ProcessTree* target : Targets(trees)) {
     const TimePoint since = target_since_.try_emplace(target->id, now).first->second;
     if (IsDue(*target, now - since)) SignalOnce(*target);
   }
+  return std::exchange(signalled_jobs_, {});
 }
 
 bool StopSequence::IsDue(const ProcessTree& target, Duration waited) const {
@@ -118,7 +119,11 @@ void StopSequence::AddChildTargets(const ProcessTree& parent, Processes* targets
 
 void StopSequence::SignalOnce(const ProcessTree& process) {
   if (!signalled_.insert(process.id).second) return;
-  if (HasServer(process)) command_forwards_ = false;
+  if (HasServer(process)) {
+    command_forwards_ = false;
+  } else {
+    signalled_jobs_.push_back(&process);
+  }
   for (const ProcessTree* below : Remaining(process.children)) initial_.insert(below->id);
   // A shell starts its background jobs with SIGINT and SIGQUIT ignored.
   send_(process.id, process.Ignores(signal_) ? SIGTERM : signal_);

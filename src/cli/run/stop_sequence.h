@@ -36,8 +36,10 @@ class StopSequence {
   // signalled only after `finish_time`.
   StopSequence(const std::set<pid_t>* commands, int signal, Duration finish_time, Send send);
 
-  void Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
-  void Step(const ProcessTrees& trees, TimePoint now);
+  // Both return the background jobs that they have signalled: the processes other than the command,
+  // its servers and their wrappers. The pointers point into `trees`.
+  Processes Begin(const ProcessTrees& trees, Cause cause, TimePoint now);
+  Processes Step(const ProcessTrees& trees, TimePoint now);
   // Forwards a signal that arrives during the stop, such as a second SIGTERM, to the command and to
   // the processes that are currently being stopped.
   void Forward(const ProcessTrees& trees, int signal) const;
@@ -65,6 +67,7 @@ class StopSequence {
   std::set<pid_t> servers_;   // processes that have used the service's port during the stop
   std::set<pid_t> wrappers_;  // ancestors of the processes in `servers_`, such as shell scripts
   std::set<pid_t> signalled_;
+  Processes signalled_jobs_;  // of the current call of Begin() or Step()
   std::map<pid_t, TimePoint> target_since_;
   // True while the command is assumed to forward the stop signal to its descendants. It is set if
   // the command is a wrapper around a server (a process that uses the service's port), and cleared
