@@ -66,10 +66,15 @@ void ChildProgram::ReadReports() {
     if (size < 0 && errno == ECONNRESET) continue;
     if (size < 0) return;
     if (report.kind == ReaperReport::kSupervising) process_ = report.value;
+    if (report.kind == ReaperReport::kSignalled) hooks_.signalled(report.value);
     if (report.kind == ReaperReport::kExited) hooks_.exited(end_.emplace(EndOf(report.value)));
   }
   const int status = CloseChannel();
-  if (!end_) hooks_.exited(end_.emplace(EndOf(status)));
+  if (!end_) {
+    // The reaper cannot forward SIGKILL itself.
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) kill(process_, SIGKILL);
+    hooks_.exited(end_.emplace(EndOf(status)));
+  }
   hooks_.finished(*end_);
 }
 

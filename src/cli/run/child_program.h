@@ -27,6 +27,8 @@ class ChildProgram {
     std::function<void(const End& end)> exited;
     // Follows `exited`, when no process is supervised any more.
     std::function<void(const End& end)> finished;
+    // See ReaperReport::kSignalled.
+    std::function<void(int signal)> signalled;
   };
 
   // Looks for the command as a shell does. The hooks run on the loop. Returns 0, or the system's
@@ -69,12 +71,12 @@ class SignalInbox {
   int Start(uv_loop_t* loop, std::function<void(const Signal& signal)> on_signal);
   // The signals that this process blocked before.
   const sigset_t& blocked_before() const { return before_; }
+  // Delivers the pending signals now, instead of in the next turn of the loop.
+  void Read();
   // Signals that come later have no effect.
   void Close();
 
  private:
-  void Read();
-
   std::function<void(const Signal& signal)> on_signal_;
   int fd_ = -1;
   sigset_t before_{};

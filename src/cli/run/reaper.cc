@@ -16,10 +16,12 @@
 #include <cstring>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
@@ -41,6 +43,11 @@ constexpr Duration kNameRemainingAfter = Duration::Seconds(2);
 // A process of another user, or one that waits for a disk, survives SIGKILL.
 constexpr Duration kWaitAfterKill = Duration::Seconds(5);
 constexpr size_t kNamedProcessesMax = 8;
+// systemd signals the processes of a unit one by one. If `muster run` and the reaper receive the
+// same signal within this time, the application has received it, too.
+constexpr Duration kSameSignalWithin = Duration::Millis(100);
+// Keeps a flood of signals from filling the socket to `muster run`.
+constexpr size_t kHeldSignalsMax = 64;
 
 TimePoint MonotonicNow() { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }
 
@@ -77,25 +84,32 @@ class Reaper {
     commands_ = {command_};
     Report({ReaperReport::kSupervising, command_});
     while (!is_done_) {
-      pollfd ready[] = {{child_signals_, POLLIN, 0}, {channel_, POLLIN, 0}};
-      poll(ready, std::size(ready), stop_ ? kStopPollMs : -1);
+      pollfd ready[] = {{signals_, POLLIN, 0}, {channel_, POLLIN, 0}};
+      poll(ready, std::size(ready), stop_ || !held_.empty() ? kStopPollMs : -1);
+      ReadSignals(supervisor);
       Reap();
       if (ready[1].revents != 0) ReadRequest();
+      ReportHeldSignals();
       if (stop_) ContinueStop();
     }
   }
 
  private:
   using Cause = StopSequence::Cause;
+  // A signal that is forwarded to the application unless `muster run` receives it, too.
+  struct HeldSignal {
+    int number = 0;
+    TimePoint received_at;
+    bool is_reported = false;
+  };
 
   // Returns 0 or the errno. libuv cannot start the command, whose environment needs its own id.
   int Spawn(pid_t supervisor) {
-    sigset_t child_signal;
-    sigemptyset(&child_signal);
-    sigaddset(&child_signal, SIGCHLD);
-    child_signals_ = signalfd(-1, &child_signal, SFD_NONBLOCK | SFD_CLOEXEC);
+    sigset_t all;
+    sigfillset(&all);
+    signals_ = signalfd(-1, &all, SFD_NONBLOCK | SFD_CLOEXEC);
     int result[2];  // a successful exec closes it; a failed one writes the errno
-    if (child_signals_ < 0 || pipe2(result, O_CLOEXEC) != 0) return errno;
+    if (signals_ < 0 || pipe2(result, O_CLOEXEC) != 0) return errno;
     if (const int error = death_signal_.Open(app_.stop_signal); error != 0) return error;
     // fork() would run libuv's handler, which closes descriptor numbers that we have reused.
     // _Fork() would not, but it requires glibc 2.34.
@@ -126,9 +140,44 @@ class Reaper {
     return ReadChildProcesses(command_, app_.port, app_.is_socket_activated);
   }
 
+  void ReadSignals(pid_t supervisor) {
+    signalfd_siginfo info;
+    for (int i = 0; i < NSIG && read(signals_, &info, sizeof info) == sizeof info; ++i) {
+      const int number = static_cast<int>(info.ssi_signo);
+      const pid_t sender = static_cast<pid_t>(info.ssi_pid);
+      if (number == SIGCHLD || sender == supervisor || sender == getpid()) continue;
+      if (number == SIGTERM || number == SIGINT || number == app_.stop_signal) {
+        if (stop_signals_.empty()) has_stopped_itself_ = sender == command_;
+        stop_signals_.insert(number);
+      }
+      // A signal from the terminal goes to the whole process group.
+      if (info.ssi_code == SI_KERNEL || held_.size() == kHeldSignalsMax) continue;
+      const TimePoint now = MonotonicNow();
+      if (now >= shared_until_[number]) held_.push_back({number, now});
+    }
+  }
+
+  void ReportHeldSignals() {
+    for (HeldSignal& held : held_) {
+      if (MonotonicNow() - held.received_at < kSameSignalWithin) return;
+      if (!std::exchange(held.is_reported, true)) Report({ReaperReport::kSignalled, held.number});
+    }
+  }
+
+  void DropSharedSignal(int signal) {
+    shared_until_[signal] = MonotonicNow() + kSameSignalWithin;
+    std::erase_if(held_, [signal](const HeldSignal& held) { return held.number == signal; });
+  }
+
+  void RelayHeldSignal(int signal) {
+    const auto held = std::ranges::find(held_, signal, &HeldSignal::number);
+    if (held == held_.end() || !held->is_reported) return;
+    held_.erase(held);
+    stop_signals_.erase(signal);
+    Forward(signal);
+  }
+
   void Reap() {
-    signalfd_siginfo unused;
-    std::ignore = read(child_signals_, &unused, sizeof unused);
     int status = 0;
     for (pid_t child = 0; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
       if (commands_.erase(child) == 0) continue;
@@ -162,6 +211,10 @@ class Reaper {
     switch (request.kind) {
       case ReaperRequest::kForward:
         return Forward(request.signal);
+      case ReaperRequest::kReceived:
+        return DropSharedSignal(request.signal);
+      case ReaperRequest::kRelay:
+        return RelayHeldSignal(request.signal);
       case ReaperRequest::kStop:
         return BeginStop(Cause::kRequest, request.signal);
       case ReaperRequest::kStopFromTerminal:
@@ -192,10 +245,8 @@ class Reaper {
   void BeginStop(Cause cause, int signal) {
     if (stop_) return;
     // If the signal has reached this process and has ended the command, it went to the whole group.
-    sigset_t pending;
-    sigpending(&pending);
-    if (commands_.empty() && sigismember(&pending, signal) == 1) cause = Cause::kGroupSignal;
-    timeout_ = cause == Cause::kCrash ? app_.crash_timeout : app_.stop_timeout;
+    if (commands_.empty() && stop_signals_.contains(signal)) cause = Cause::kGroupSignal;
+    timeout_ = cause == Cause::kCrash || has_stopped_itself_ ? app_.crash_timeout : app_.stop_timeout;
     waiting_since_ = MonotonicNow();
     stop_.emplace(
         &commands_, signal, std::min(kFinishTime, timeout_ / 2),
@@ -246,11 +297,16 @@ class Reaper {
 
   const Application& app_;
   int channel_;
-  int child_signals_ = -1;
+  int signals_ = -1;
   runtime::ParentDeathSignal death_signal_;  // signals the command if the reaper itself is killed
   pid_t command_ = 0;
   std::set<pid_t> commands_;  // the running command, or the orphans that have replaced it
   std::set<std::pair<pid_t, int>> sent_to_wrappers_;
+  std::vector<HeldSignal> held_;           // oldest first
+  std::map<int, TimePoint> shared_until_;  // by signal; see kSameSignalWithin
+  std::set<int> stop_signals_;             // those that this process has received and not forwarded
+  // The command sent the first of them, as `trap 'kill 0' EXIT` does when a script's server dies.
+  bool has_stopped_itself_ = false;
   std::optional<StopSequence> stop_;
   Duration timeout_;
   TimePoint waiting_since_;  // the command's exit or the start of the stop, whichever was later

@@ -39,6 +39,8 @@ struct Application {
 struct ReaperRequest {
   enum Kind : int32_t {
     kForward,           // pass `signal` on to the application
+    kReceived,          // `muster run` has received `signal` itself
+    kRelay,             // the reply to ReaperReport::kSignalled
     kStop,              // stop the application with `signal`
     kStopFromTerminal,  // like kStop, but the terminal has already signalled the process group
     kStopAfterCrash,    // the command has failed; stop the processes that it left behind
@@ -59,6 +61,9 @@ struct ReaperReport {
     // The command has exited, and `value` is its wait status. `muster run` must reply with a stop
     // request or with ReaperRequest::kDetach.
     kExited,
+    // The reaper has received signal `value`. `muster run` must send kReceived for the signals that
+    // it has received so far, and then reply with kRelay.
+    kSignalled,
   };
   Kind kind = kStartFailed;
   int32_t value = 0;
@@ -67,7 +72,7 @@ struct ReaperReport {
 // Starts and supervises the application. `supervisor` is the `muster run` process, and `channel` is
 // the socket connected to it. Call this in a new child of `supervisor`, with all signals blocked.
 // The signals stay blocked, so that a signal to the process group or cgroup does not end the
-// reaper.
+// reaper. It forwards a signal that was sent to it alone.
 [[noreturn]] void RunReaper(const Application& application, pid_t supervisor, int channel);
 
 }  // namespace muster::cli

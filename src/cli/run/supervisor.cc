@@ -140,7 +140,11 @@ void Supervisor::Launch(const Result<Address>& host) {
        StopSignal(SIGTERM), plan_.stop_timeout, plan_.crash_timeout, notifications_.Open(),
        [this](const std::string& line) { output_->Talk(TerminalSafe(line)); }},
       {[this](const ChildProgram::End& end) { HandleEnd(end); },
-       [this](const ChildProgram::End& end) { Close(FinalReason(end, false)); }});
+       [this](const ChildProgram::End& end) { Close(FinalReason(end, false)); },
+       [this](int signal) {
+         signals_.Read();
+         program_.Request(ReaperRequest::kRelay, signal);
+       }});
   notifications_.Trust(program_.id());
   // Commands of checks must not get them.
   for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);
@@ -190,6 +194,7 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
     if (signal.number == SIGWINCH) return;
     return Fail({errors::kInterrupted, "interrupted", "", ""}, 128 + signal.number);
   }
+  program_.Request(ReaperRequest::kReceived, signal.number);
   const bool has_it_already = signal.is_key && program_.SharesTerminal();
   const bool asks_to_stop = signal.number == SIGTERM || signal.number == SIGINT;
   // A terminal sends SIGWINCH for each new size of its window.
