@@ -13,6 +13,8 @@
 namespace muster::cli {
 namespace {
 
+constexpr uint64_t kWatchReaperMs = 1000;
+
 ChildProgram::End EndOf(int status) {
   if (!WIFSIGNALED(status)) {
     const int code = WEXITSTATUS(status);
@@ -28,6 +30,7 @@ ChildProgram::End EndOf(int status) {
 
 int ChildProgram::Start(uv_loop_t* loop, const Application& application, Hooks hooks) {
   hooks_ = std::move(hooks);
+  print_ = application.print;
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return errno;
   const pid_t parent = getpid();
@@ -56,7 +59,19 @@ int ChildProgram::Start(uv_loop_t* loop, const Application& application, Hooks h
   uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
     static_cast<ChildProgram*>(poll->data)->ReadReports();
   });
+  watch_.emplace(loop).Repeat(kWatchReaperMs, [this] { ResumeReaper(); });
   return 0;
+}
+
+void ChildProgram::ResumeReaper() const {
+  siginfo_t paused{};
+  waitid(P_PID, static_cast<id_t>(reaper_), &paused, WSTOPPED | WNOHANG);
+  if (paused.si_pid == 0) return;
+  kill(reaper_, SIGCONT);
+  print_(
+      "warning: resuming run-reaper, which cannot forward SIGSTOP; to pause the application, "
+      "run 'kill -STOP " +
+      std::to_string(process_) + "'");
 }
 
 void ChildProgram::ReadReports() {
@@ -80,6 +95,7 @@ void ChildProgram::ReadReports() {
 
 int ChildProgram::CloseChannel() {
   poll_.Close();
+  if (watch_) watch_->Close();
   close(std::exchange(channel_, -1));
   int status = SIGKILL;  // stays if SIGCHLD is ignored
   while (reaper_ > 0 && waitpid(reaper_, &status, 0) < 0 && errno == EINTR) {
@@ -95,7 +111,9 @@ bool ChildProgram::SharesTerminal() const {
 
 void ChildProgram::Request(ReaperRequest::Kind kind, int signal) const {
   const ReaperRequest request = {kind, signal};
-  if (is_running()) send(channel_, &request, sizeof request, MSG_NOSIGNAL);
+  if (!is_running()) return;
+  ResumeReaper();
+  send(channel_, &request, sizeof request, MSG_NOSIGNAL);
 }
 
 int SignalInbox::Start(uv_loop_t* loop, std::function<void(const Signal& signal)> on_signal) {

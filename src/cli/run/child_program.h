@@ -10,6 +10,7 @@
 
 #include "src/cli/run/reaper.h"
 #include "src/runtime/loop/handle.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::cli {
 
@@ -46,14 +47,18 @@ class ChildProgram {
 
  private:
   void ReadReports();
+  // A paused reaper would neither report the command's exit nor stop the application.
+  void ResumeReaper() const;
   // Returns the wait status of the reaper.
   int CloseChannel();
 
   Hooks hooks_;
+  std::function<void(const std::string& line)> print_;
   pid_t reaper_ = 0;
   pid_t process_ = 0;
   std::optional<End> end_;
   int channel_ = -1;
+  std::optional<runtime::Timer> watch_;
   runtime::Handle<uv_poll_t> poll_;
 };
 

@@ -42,6 +42,7 @@ constexpr Duration kFinishTime = Duration::Seconds(5);
 constexpr Duration kNameRemainingAfter = Duration::Seconds(2);
 // A process of another user, or one that waits for a disk, survives SIGKILL.
 constexpr Duration kWaitAfterKill = Duration::Seconds(5);
+constexpr int kWaitForOutputMs = 100;
 constexpr size_t kNamedProcessesMax = 8;
 // systemd signals the processes of a unit one by one. If `muster run` and the reaper receive the
 // same signal within this time, the application has received it, too.
@@ -136,6 +137,11 @@ class Reaper {
   }
 
   void Report(ReaperReport report) const { send(channel_, &report, sizeof report, MSG_NOSIGNAL); }
+  // Drops the line if nobody reads standard error, because a blocked write would halt the stop.
+  void Print(const std::string& line) const {
+    pollfd output = {STDERR_FILENO, POLLOUT, 0};
+    if (poll(&output, 1, kWaitForOutputMs) != 0) app_.print(line);
+  }
   ProcessTrees Snapshot() const {
     return ReadChildProcesses(command_, app_.port, app_.is_socket_activated);
   }
@@ -173,7 +179,7 @@ class Reaper {
     const auto held = std::ranges::find(held_, signal, &HeldSignal::number);
     if (held == held_.end() || !held->is_reported) return;
     held_.erase(held);
-    stop_signals_.erase(signal);
+    if (stop_signals_.erase(signal) != 0) has_stopped_itself_ = false;
     Forward(signal);
   }
 
@@ -181,10 +187,10 @@ class Reaper {
     int status = 0;
     for (pid_t child = 0; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
       if (commands_.erase(child) == 0) continue;
+      if (child == command_) waiting_since_ = MonotonicNow();
       const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
       if (!stop_ && sent_to_wrappers_.contains({child, signal})) ReplaceWrapper(signal);
       if (commands_.empty()) {
-        waiting_since_ = MonotonicNow();
         Report({ReaperReport::kExited, status});
       } else {
         death_signal_.SetTarget(*commands_.begin());
@@ -246,14 +252,14 @@ class Reaper {
     if (stop_) return;
     // If the signal has reached this process and has ended the command, it went to the whole group.
     if (commands_.empty() && stop_signals_.contains(signal)) cause = Cause::kGroupSignal;
-    timeout_ = cause == Cause::kCrash || has_stopped_itself_ ? app_.crash_timeout : app_.stop_timeout;
+    timeout_ =
+        cause == Cause::kCrash || has_stopped_itself_ ? app_.crash_timeout : app_.stop_timeout;
     waiting_since_ = MonotonicNow();
     stop_.emplace(
-        &commands_, signal, std::min(kFinishTime, timeout_ / 2),
-        [this](pid_t process, int number) {
+        &commands_, signal, std::min(kFinishTime, timeout_ / 2), [this](pid_t process, int number) {
           if (kill(process, number) == 0 || errno != EPERM) return;
-          app_.print(absl::StrCat("warning: no permission to signal process ", process,
-                                  "; start 'muster run' as the user of that process, or as root"));
+          Print(absl::StrCat("warning: no permission to signal process ", process,
+                             "; start 'muster run' as the user of that process, or as root"));
         });
     const ProcessTrees trees = Snapshot();
     NameStoppedJobs(stop_->Begin(trees, cause, MonotonicNow()));
@@ -261,24 +267,24 @@ class Reaper {
 
   void NameStoppedJobs(const StopSequence::Processes& jobs) const {
     if (jobs.empty()) return;
-    app_.print(absl::StrCat("stopping ", NameProcesses(jobs),
-                            ", which the command left running; to keep a background job running, "
-                            "start it with 'setsid'"));
+    Print(absl::StrCat("stopping ", NameProcesses(jobs),
+                       ", which the command left running; to keep a background job running, "
+                       "start it with 'setsid'"));
   }
 
   void ContinueStop() {
     const ProcessTrees trees = Snapshot();
     const TimePoint now = MonotonicNow();
     NameStoppedJobs(stop_->Step(trees, now));
-    if (!commands_.empty()) return;
+    if (commands_.contains(command_)) return;  // a server that has replaced it gets the time limit
     const StopSequence::Processes remaining = stop_->Remaining(trees);
     if (remaining.empty()) {
       is_done_ = true;
     } else if (now - waiting_since_ >= timeout_) {
       Kill(remaining, now);
     } else if (now - waiting_since_ >= kNameRemainingAfter && !std::exchange(has_named_, true)) {
-      app_.print(absl::StrCat("waiting up to ", FormatDuration(timeout_),
-                              " (--stop-timeout) for ", NameProcesses(remaining), " to exit"));
+      Print(absl::StrCat("waiting up to ", FormatDuration(timeout_), " (--stop-timeout) for ",
+                         NameProcesses(remaining), " to exit"));
     }
   }
 
@@ -286,11 +292,11 @@ class Reaper {
     for (const ProcessTree* process : remaining) kill(process->id, SIGKILL);
     if (!killed_at_) {
       killed_at_ = now;
-      app_.print(absl::StrCat("warning: killing ", NameProcesses(remaining), ", still running ",
-                              FormatDuration(timeout_),
-                              " after the command exited; use --stop-timeout to wait longer"));
+      Print(absl::StrCat("warning: killing ", NameProcesses(remaining), ", still running ",
+                         FormatDuration(timeout_),
+                         " after the command exited; use --stop-timeout to wait longer"));
     } else if (now - *killed_at_ >= kWaitAfterKill) {
-      app_.print("warning: could not kill " + NameProcesses(remaining));
+      Print("warning: could not kill " + NameProcesses(remaining));
       is_done_ = true;
     }
   }

@@ -318,8 +318,8 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
              order.status == ServiceStatus::kDown) {
     // `muster run` reports an application that never came up, and is about to disconnect.
     return Error(errors::kServiceHeld,
-                 TextOf(order) + " is registered through the API, and a failed start does not "
-                                 "replace it",
+                 TextOf(order) + " is registered through the API, and " +
+                     "a failed start does not replace it",
                  "deregister it first, or use another name or port");
   } else if (const Holder other = known->second.holder;
              holder != 0 && other != 0 && other != holder) {
