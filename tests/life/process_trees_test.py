@@ -1,6 +1,8 @@
 """Which processes `muster run` signals and awaits. tests/stacks has the real servers."""
 
+import fcntl
 import os
+import select
 import signal
 import subprocess
 
@@ -34,6 +36,7 @@ while listener.fileno() >= 0 or not os.path.exists('finish'):
     time.sleep(0.05)
 print('finished', flush=True)
 """
+STUBBORN_JOB = "(trap '' TERM; exec sleep 999) & echo $! >job"
 
 
 class ProcessTreesTest(RackTest):
@@ -73,9 +76,11 @@ class ProcessTreesTest(RackTest):
                             "./serve | cat")
         runner.terminate()
         until(lambda: f"serve (pid {self.pid('server')})" in self.host.log())
+        assert "waiting up to 1m" in self.host.log()
         self.host.says("services web --status draining --expect 1", 0)
         assert self.finish(runner, "SIGTERM") == 143
         assert (runs(self.pid("job")), runs(self.pid("daemon"))) == (False, True)
+        assert f"stopping sleep (pid {self.pid('job')}), which" in self.host.log()
         assert "warning: killing" not in self.host.log()
 
     def test_a_server_in_its_own_session_is_stopped_even_if_its_descriptors_are_hidden(self):
@@ -92,6 +97,14 @@ class ProcessTreesTest(RackTest):
         web_is_up(self.host)
         runner.terminate()
         assert self.finish(runner, "SIGHUP", "SIGHUP", "SIGTERM") == 0
+
+    def test_the_time_limit_applies_to_a_server_that_has_replaced_its_wrapper(self):
+        runner = self.start("./serve; true", "--stop-timeout 1s")
+        runner.send_signal(signal.SIGHUP)
+        until(self.signals, ["SIGHUP"])
+        runner.terminate()
+        assert runner.wait(DEADLINE) == 137
+        assert f"warning: killing serve (pid {self.pid('server')})" in self.host.log()
 
     def test_a_script_that_ignores_the_signal_runs_to_its_end(self):
         runner = self.start("sleep 999 & ./serve; wait; sleep 0.6 && exit 7", "--stop-signal QUIT",
@@ -116,14 +129,67 @@ class ProcessTreesTest(RackTest):
         assert (runner.wait(DEADLINE), runs(worker)) == (129, False)
 
     def test_a_crash_is_reported_before_the_orphans_have_exited(self):
-        runner = self.start("echo $$ >master; ./serve; true", "--every 1h")
+        runner = self.start("echo $$ >master; ./serve; true", "--every 1h --stop-timeout 1h")
         os.kill(self.pid("master"), signal.SIGKILL)
         self.host.says("services web --status down --expect 1 -o json", 0, "signal 9")
+        runner.terminate()  # must not signal the server again
         assert self.finish(runner, "SIGTERM") == 137
 
+    def test_a_busy_job_is_killed_5_seconds_after_a_crash(self):
+        runner = self.start(f"{STUBBORN_JOB}; exec ./serve")
+        os.kill(self.pid("server"), signal.SIGKILL)
+        assert (runner.wait(DEADLINE), runs(self.pid("job"))) == (137, False)
+        assert (f"warning: killing sleep (pid {self.pid('job')}), still running 5.000s after "
+                "the command exited; use --stop-timeout") in self.host.log()
+
+    def test_a_script_that_signals_its_own_group_has_crashed(self):
+        self.start(f"trap 'kill 0' EXIT; {STUBBORN_JOB}; ./serve", before=["setsid"])
+        os.kill(self.pid("server"), signal.SIGKILL)
+        until(lambda: "waiting up to" in self.host.log())
+        assert "waiting up to 5.000s" in self.host.log()
+
+    def test_exit_code_0_neither_awaits_nor_stops_a_job(self):
+        runner = self.start("sleep 999 & echo $! >job; ./serve; true")
+        os.kill(self.pid("server"), signal.SIGKILL)
+        assert (runner.wait(DEADLINE), runs(self.pid("job"))) == (0, True)
+
+    def test_a_signal_to_the_reaper_alone_is_forwarded(self):
+        runner = self.start("exec ./serve")
+        reaper = int(*children(runner.pid))
+        os.kill(reaper, signal.SIGHUP)
+        until(self.signals, ["SIGHUP"])
+        os.kill(reaper, signal.SIGTERM)
+        assert self.finish(runner, "SIGHUP", "SIGTERM") == 0
+
+    def test_the_reaper_does_not_repeat_a_signal_to_the_process_group(self):
+        runner = self.start("exec ./serve", "--drain 1h", before=["setsid"])
+        os.killpg(runner.pid, signal.SIGTERM)
+        assert self.finish(runner, "SIGTERM") == 0
+
+    def test_sigkill_to_the_reaper_kills_the_command(self):
+        runner = self.start("exec ./serve")
+        os.kill(int(*children(runner.pid)), signal.SIGKILL)
+        assert runner.wait(DEADLINE) == 137
+        until(lambda: runs(self.pid("server")), False)
+
+    def test_neither_a_paused_reaper_nor_a_full_pipe_prevents_the_exit(self):
+        output, errors = os.pipe()
+        self.addCleanup(os.close, output)
+        self.addCleanup(os.close, errors)
+        command = self.host.command("run --service web:8080 --every 1h --stop-timeout 1s -- sh -c",
+                                    f"cd {self.work}; {STUBBORN_JOB}; exec ./serve")
+        runner = subprocess.Popen([*self.host.namespace, *command], stderr=errors)
+        self.rack.processes.append(runner)
+        web_is_up(self.host)
+        os.kill(int(*children(runner.pid)), signal.SIGSTOP)
+        assert select.select([output], [], [], DEADLINE)[0]
+        assert b"resuming run-reaper" in os.read(output, 4096)
+        os.write(errors, bytes(fcntl.fcntl(errors, fcntl.F_GETPIPE_SZ)))
+        os.kill(self.pid("server"), signal.SIGKILL)
+        assert (runner.wait(DEADLINE), runs(self.pid("job"))) == (137, False)
+
     def test_the_time_limit_applies_only_to_orphans(self):
-        runner = self.start("(trap '' TERM; exec sleep 999) & echo $! >job; exec ./serve",
-                            "--stop-timeout 1s")
+        runner = self.start(f"{STUBBORN_JOB}; exec ./serve", "--stop-timeout 1s")
         runner.terminate()
         stays(lambda: runs(self.pid("server")), seconds=1.5)
         assert self.finish(runner, "SIGTERM") == 0

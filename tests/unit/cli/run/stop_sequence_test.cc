@@ -92,6 +92,13 @@ TEST_F(StopSequenceTest, AfterACrashOnlyALoggerIsNotSignalledImmediately) {
   EXPECT_EQ(signalled_, Ids{21}) << "it must not wait for the servers";
 }
 
+TEST_F(StopSequenceTest, EachSignalledJobIsReportedOnce) {
+  commands_.clear();
+  const ProcessTrees orphans = {Server(11), Plain(20)};
+  EXPECT_EQ(stop_.Begin(orphans, Cause::kCrash, now_), StopSequence::Processes{&orphans[1]});
+  EXPECT_TRUE(stop_.Step(orphans, now_ + kFinishTime).empty());
+}
+
 TEST_F(StopSequenceTest, ASignalFromTheTerminalIsNotRepeated) {
   EXPECT_EQ(Begin({Plain(kCommand, {Server(11)})}, Cause::kGroupSignal), Ids{});
   EXPECT_EQ(AfterOrphaning({Server(11)}), Ids{});
