@@ -20,19 +20,23 @@ from tests.life.rack import read
 FEEDS = "/etc/muster/feeds"
 PROMETHEUS = "/etc/prometheus/prometheus.yml"
 PROMETHEUS_PORT = 9090
+SYSCTL = "/etc/sysctl.d/60-balancer.conf"
 # The recipes leave these to the user. Both default to a minute.
 INTERVALS = "global: {{ scrape_interval: {0}, evaluation_interval: {0} }}\n"
 
 
 class Edge(Client):
-    def __init__(self, rack):
+    def __init__(self, rack, prefer_conda=False):
         super().__init__(rack)
         self.units = {}
-        self.host.environment["PATH"] = f"{units.BIN}:{os.environ['PATH']}"
+        self.host.environment["PATH"] = f"{units.BIN}:{os.environ['PATH']}:/usr/sbin"
         self._add_script("systemctl", units.SYSTEMCTL)
         self._add_program("muster", self.host.command(""))
+        prefer_conda = prefer_conda or packages.prefers_conda()
         for name in "nginx", "haproxy", "prometheus":
-            self._add_program(name, unpacked.command(name))
+            self._add_program(
+                name, prefer_conda and packages.conda_command(name) or unpacked.command(name))
+        os.makedirs(f"{self.root}/var/tmp/nginx")  # for conda-forge's nginx
 
     def _add_script(self, name, text):
         os.chmod(self.root + self.write(f"{units.BIN}/{name}", f"#!/bin/sh\n{text}\n"), 0o755)
@@ -73,7 +77,13 @@ class Edge(Client):
 
     # ---- tutorial-nginx.md and load-balancers.md ----
 
+    def reuse_ports(self, page):
+        if recipes.has(page, SYSCTL):  # an older manual lacks this step
+            self.follow(page, SYSCTL)
+            self.type(page, "sysctl ")
+
     def set_up_nginx(self):
+        self.reuse_ports(TUTORIAL)
         self.install("nginx")
         self.type(TUTORIAL, "muster feed nginx --service web --to /etc/")
         self.follow(TUTORIAL, "/etc/nginx/conf.d/web.conf")
@@ -91,7 +101,8 @@ class Edge(Client):
         self.follow_feed("haproxy")
 
     def set_up_traefik(self):
-        self._add_program("traefik", [packages.traefik()])
+        self.reuse_ports(BALANCERS)
+        self._add_program("traefik", packages.conda_command("traefik"))
         self.follow(BALANCERS, "/etc/muster/traefik.template")
         self.follow(BALANCERS, "/etc/traefik/traefik.yml")
         self.type(BALANCERS, "mkdir -p /etc/traefik")
@@ -129,6 +140,7 @@ class Edge(Client):
     # ---- dns.md ----
 
     def set_up_dns_balancers(self):
+        self.reuse_ports(BALANCERS)
         self.install("nginx")
         self.follow("dns", "/etc/nginx/conf.d/web.conf")
         self.enable("nginx", 80)

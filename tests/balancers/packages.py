@@ -4,35 +4,57 @@ import fcntl
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from tests.dns import unpacked
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-TRAEFIK_VERSION = "3.7.1"
+# The newest versions of conda-forge, which has no HAProxy. Debian has no Traefik.
+CONDA_VERSIONS = {"nginx": "1.31.1", "prometheus": "2.34.0", "traefik": "3.7.1"}
+# With these arguments, conda-forge's programs use the same files as Debian's.
+CONDA_COMMANDS = {
+    "nginx": "sbin/nginx -p /",
+    "prometheus": "bin/prometheus --config.file=/etc/prometheus/prometheus.yml"
+                  " --storage.tsdb.path=/var/lib/prometheus",
+    "traefik": "bin/traefik",
+}
 
 
-def install_traefik():
-    """The path of conda-forge's program, because Debian has none. Empty without micromamba."""
-    prefix = CACHE / f"muster-traefik-{TRAEFIK_VERSION}"
+def install_from_conda(name):
+    """Returns the directory of the installation, or an empty string without micromamba."""
+    prefix = CACHE / f"muster-{name}-{CONDA_VERSIONS[name]}"
     with open(f"{prefix}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (prefix / "complete").exists():
             if not shutil.which("micromamba"):
-                print("skipped: the recipe for Traefik, which needs micromamba", flush=True)
+                print(f"skipped: conda-forge's {name}, which needs micromamba", flush=True)
                 return ""
             shutil.rmtree(prefix, ignore_errors=True)
             subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix,
                             "--override-channels", "--channel", "conda-forge",
-                            f"traefik={TRAEFIK_VERSION}"], check=True)
+                            f"{name}={CONDA_VERSIONS[name]}"], check=True)
             (prefix / "complete").touch()
-    return str(prefix / "bin/traefik")
+    return str(prefix)
 
 
-def variables():
+def variables(prefer_conda=False):
     roots = [unpacked.variables()["UNPACKED"], unpacked.unpack("muster-prometheus", ["prometheus"])]
-    return {"UNPACKED": ":".join(roots), "TRAEFIK": install_traefik()}
+    names = CONDA_VERSIONS if prefer_conda else ["nginx", "traefik"]
+    prefixes = {f"CONDA_{name}": install_from_conda(name) for name in names}
+    if prefer_conda and not all(prefixes.values()):
+        sys.exit("--conda needs micromamba on the PATH")
+    return {"UNPACKED": ":".join(roots), "PREFER_CONDA": "1" if prefer_conda else "", **prefixes}
 
 
-def traefik():
-    return os.environ["TRAEFIK"]
+def prefers_conda():
+    return bool(os.environ["PREFER_CONDA"])
+
+
+def conda_command(name):
+    """The words that start conda-forge's program. Empty if it is not installed."""
+    prefix = os.environ.get(f"CONDA_{name}")
+    if not prefix:
+        return []
+    program, *arguments = CONDA_COMMANDS[name].split()
+    return [f"{prefix}/{program}", *arguments]

@@ -1,7 +1,8 @@
 """Appends the body of each POST to a file: recording_backend.py FILE IP PORT
 
-It responds with IP:PORT, and keeps the connection open, as production servers do. After a POST to
-/abort, it closes the connection without a response.
+It responds with IP:PORT, and leaves it to the client to close the connection, even after the header
+`Connection: close`. That is the worst case for a load balancer, which can then reuse the connection
+or has to keep its port in TIME_WAIT. A POST to /abort closes the connection without a response.
 """
 
 import http.server
@@ -21,6 +22,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
+        self.close_connection = False
 
     def do_POST(self) -> None:
         with open(RECORD, "ab") as record:

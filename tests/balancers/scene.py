@@ -35,18 +35,18 @@ def place(host, flags=SEEDS):
 
 def has_traefik():
     """The recipes of an older checkout may lack it."""
-    return bool(packages.traefik()) and (
+    return bool(packages.conda_command("traefik")) and (
         recipes.IS_OWN or recipes.has(recipes.BALANCERS, "/etc/traefik/traefik.yml"))
 
 
 class Scene:
-    def __init__(self, own_rack):
+    def __init__(self, own_rack, prefer_conda=False):
         self.rack = own_rack
         self.model = Model()
-        self.fed = Edge(own_rack)
+        self.fed = Edge(own_rack, prefer_conda)
         place(self.fed.host)
         self.fed.expose_metrics()
-        self.resolving = Edge(own_rack)
+        self.resolving = Edge(own_rack, prefer_conda)
         place(self.resolving.host)
         self.fed.host.start()
         self.resolving.host.start()

@@ -106,6 +106,9 @@ STAGES = {
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
     "long-stacks": Stage("all application stacks under muster run (needs root)",
                          Bazel(targets="//tests/stacks:long"), "stacks"),
+    "conda": Stage(
+        "the manual's recipes with conda-forge's nginx, Traefik and Prometheus (needs root)",
+        Script("tests/balancers/run --conda")),
     "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
         targets="//tests/life",
         command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
@@ -120,6 +123,7 @@ STAGES = {
 GROUPS = {
     "all": "lint build quick rest layers threads checked manual package supervisors bazel "
            "modules editor",
-    "release": "long-sweeps long-threads long-checked long-stacks power-cuts files artifacts",
+    "release": "long-sweeps long-threads long-checked long-stacks conda power-cuts files "
+               "artifacts",
     "tidy": "lint clang-tidy editor",
 }
