@@ -20,22 +20,22 @@ from tests.life.rack import until
 
 PORT = 8080
 GATE = ("127.0.0.1", 9000)  # an application responds to /hold after this server has responded
+GATE_BODY = b"the complete response"  # which the application passes on
 DRAIN = 2  # seconds
 NGINX_PATHS = "".join(f"{kind}_temp_path {kind};\n"
                       for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
 
 
 def post(host, port, path="/"):
-    """Returns the status or the error, and the upstream address that nginx reports."""
+    """Returns the status or the error, the upstream address that nginx reports, and the body."""
     connection = http.client.HTTPConnection(host.ip, port, timeout=DEADLINE)
     try:
         with host.entered(), contextlib.closing(connection):
             connection.request("POST", path)
             response = connection.getresponse()
-            response.read()
-            return response.status, response.getheader("Upstream")
+            return response.status, response.getheader("Upstream"), response.read()
     except (OSError, http.client.HTTPException) as error:
-        return repr(error), None
+        return repr(error), None, b""
 
 
 def add_host(rack):
@@ -60,13 +60,19 @@ class Instance:
         if stack.build:
             assert self.host.spawn(*shlex.split(stack.build)).wait(DEADLINE) == 0, stack.build
 
-    def start(self):
+    def launch(self, flags):
         signal = self.stack.stop.name.removeprefix("SIG")
         flag = "" if signal == "TERM" else f"--stop-signal {signal}"
         self.run = self.host.spawn("env", "--default-signal", "setsid", *self.host.command(
-            f"run --service web:{PORT} --check http:/ --check-timeout 10s --drain {DRAIN}s {flag} "
-            f"-- {self.stack.command}"))
+            f"run {flags} --check-timeout 10s --drain {DRAIN}s {flag} -- {self.stack.command}"))
+
+    def start(self):
+        self.launch(f"--service web:{PORT} --check http:/")
         until(self.status, 200)
+
+    def is_listening(self, port=PORT):
+        with self.host.entered(), socket.socket() as probe:
+            return probe.connect_ex((self.host.ip, port)) == 0
 
     def status(self):
         assert self.run.poll() is None, f"muster run has exited with code {self.run.returncode}"
@@ -98,9 +104,10 @@ class Instance:
             with gate.accept()[0] as held:
                 held.recv(4096)
                 yield
-                held.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n")
-            status, _ = response.result()
-        assert status == 200, f"the open request failed: {status}"
+                held.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s"
+                             % (len(GATE_BODY), GATE_BODY))
+            status, _, body = response.result()
+        assert (status, body) == (200, GATE_BODY), f"the open request failed: {status} {body}"
 
 
 class Balancer:
@@ -130,7 +137,8 @@ class Balancer:
               addresses)
         until(lambda: set(re.findall(pattern, read(self.host.directory / "web.servers"))),
               addresses)
-        until(lambda: {post(self.host, 80) for _ in range(6)}, {(200, each) for each in addresses})
+        until(lambda: {post(self.host, 80)[:2] for _ in range(6)},
+              {(200, each) for each in addresses})
 
     @contextlib.contextmanager
     def load(self, in_progress=0):

@@ -13,9 +13,12 @@ public class Server {
     server.setExecutor(Executors.newFixedThreadPool(4));
     server.createContext("/", exchange -> {
       if (exchange.getRequestURI().getPath().equals("/hold")) {
-        URI.create("http://127.0.0.1:9000/").toURL().openStream().close();
+        byte[] body = URI.create("http://127.0.0.1:9000/").toURL().openStream().readAllBytes();
+        exchange.sendResponseHeaders(200, body.length);
+        exchange.getResponseBody().write(body);
+      } else {
+        exchange.sendResponseHeaders(status, -1);
       }
-      exchange.sendResponseHeaders(status, -1);
       exchange.close();
     });
     Runtime.getRuntime().addShutdownHook(new Thread(() -> server.stop(5)));

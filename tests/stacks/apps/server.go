@@ -3,6 +3,7 @@ package main
 
 import (
     "context"
+    "io"
     "net"
     "net/http"
     "os"
@@ -10,9 +11,11 @@ import (
     "syscall"
 )
 
-func respond(_ http.ResponseWriter, request *http.Request) {
+func respond(response http.ResponseWriter, request *http.Request) {
     if request.URL.Path == "/hold" {
-        http.Get("http://127.0.0.1:9000/")
+        if gate, err := http.Get("http://127.0.0.1:9000/"); err == nil {
+            io.Copy(response, gate.Body)
+        }
     }
 }
 

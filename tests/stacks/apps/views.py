@@ -1,4 +1,4 @@
-"""The application for gunicorn and uvicorn."""
+"""The application for gunicorn, uvicorn and uWSGI."""
 
 import asyncio
 import urllib.request

@@ -1,0 +1,3 @@
+apps:
+  - script: pm2/app.cjs
+    {setting}

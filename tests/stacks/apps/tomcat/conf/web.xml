@@ -1,0 +1,10 @@
+<web-app>
+  <servlet>
+    <servlet-name>hold</servlet-name>
+    <servlet-class>Hold</servlet-class>
+  </servlet>
+  <servlet-mapping>
+    <servlet-name>hold</servlet-name>
+    <url-pattern>/hold</url-pattern>
+  </servlet-mapping>
+</web-app>
