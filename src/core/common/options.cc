@@ -103,7 +103,7 @@ absl::Status CheckCounts(const Options& o) {
       {"tombstones_max", o.tombstones_max, 1, 1'000'000},
       {"members_max", o.members_max, 1, 1'000'000},
       {"members_expected", o.members_expected, 0, 1'000'000},
-      {"reserved_bytes", o.reserved_bytes, 0, 200},
+      {"reserved_bytes", o.reserved_bytes, 0, 180},
       {"epoch_jump_max", static_cast<int64_t>(std::min(o.epoch_jump_max, uint64_t{1} << 62)), 1,
        int64_t{1} << 39},
   });
