@@ -3,14 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/core/events/match_report.h"
+#include "src/core/members/rtt.h"
+
 namespace muster::core::events {
 
 // ---- The initial synchronization ----
 
 bool CatchUp::is_whole() const {
   if (!is_current() || !sync_.has_matched) return false;
-  const size_t needed = view_.others_up() <= kFewPeers ? view_.others_up() : kSample;
-  return sync_.is_final || (sync_.matched.size() >= needed && UnmatchedSponsor() == nullptr);
+  if (sync_.is_final || sync_.matched.size() + sync_.relayed.size() >= view_.others_up())
+    return true;
+  // Relayed matches are no sample, because all hosts of one network segment have the same ones.
+  return view_.others_up() > kFewPeers && sync_.matched.size() >= kSample &&
+         UnmatchedSponsor() == nullptr;
 }
 
 void CatchUp::RestartSyncIfStale() {
@@ -32,13 +38,15 @@ void CatchUp::Run() {
 }
 
 void CatchUp::OnMember(const HostId& id) {
-  if (!sync_.matched.contains(id)) return;
+  if (sync_.is_final || NeedsMatch(id)) return;
   const MemberView* const member = view_.Find(id);
-  if (member == nullptr || !member->is_up()) sync_.matched.erase(id);
+  if (member != nullptr && member->is_up()) return;
+  sync_.matched.erase(id);
+  sync_.relayed.erase(id);
 }
 
 bool CatchUp::NeedsMatch(const HostId& peer) const {
-  return !sync_.is_final && !sync_.matched.contains(peer);
+  return !sync_.is_final && !sync_.matched.contains(peer) && !sync_.relayed.contains(peer);
 }
 
 const MemberView* CatchUp::UnmatchedSponsor() const {
@@ -77,8 +85,8 @@ void CatchUp::OnMatch(const HostId& peer) {
     const bool is_older = member->level() < wire::Level::kSixth && member->is_up();
     if (is_peer_complete || (is_older && turn_.now >= sync_.met_at + kDiscoveryTime)) {
       Finish();
-    } else if (member->is_up() && NeedsMatch(process.id)) {
-      sync_.matched.insert(process.id);
+    } else if (member->is_up() && sync_.matched.insert(process.id).second) {
+      sync_.relayed.erase(process.id);
       sync_.has_matched = true;
       if (process.id == sync_.asked) sync_.is_next_due = true;
     }
@@ -87,11 +95,28 @@ void CatchUp::OnMatch(const HostId& peer) {
 }
 
 // No new audit replaces one that is stuck. Otherwise other traffic would hide what never arrives.
-void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete) {
+void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete,
+                        const MatchReport& report) {
   if (HasMissingMarks() || !view_.Has(peer)) return;
   if (NeedsMatch(peer)) unanswered_ = 0;
-  if (is_first)
-    audit_ = Audit{{peer, view_.Find(peer)->attributes().boot}, is_peer_complete, false, {}};
+  if (!is_first) return;
+  const Process process = {peer, view_.Find(peer)->attributes().boot};
+  audit_ = Audit{process,
+                 is_peer_complete,
+                 false,
+                 {},
+                 DecodeMatches(view_.table(), peer, sync_.report_request, report)};
+}
+
+// A report counts only here. An equal digest also ends an audit, but may be older than the report.
+void CatchUp::FinishAudit() {
+  const std::vector<HostId> relayed = std::exchange(audit_->relayed, {});
+  OnMatch(audit_->peer.id);
+  for (const HostId& id : relayed) {
+    const MemberView* const member = view_.FindOther(id);
+    if (member != nullptr && member->is_up() && NeedsMatch(id)) sync_.relayed.insert(id);
+  }
+  if (is_whole()) unanswered_ = 0;
 }
 
 void CatchUp::Owe(const Mark& mark) {
@@ -106,7 +131,7 @@ void CatchUp::EndList(bool is_last) {
   if (!audit_ || audit_->is_listed) return;
   evidence_at_ = progress_at_ = turn_.now;
   audit_->is_listed = is_last;
-  if (is_last && audit_->owed.empty()) OnMatch(audit_->peer.id);
+  if (is_last && audit_->owed.empty()) FinishAudit();
 }
 
 void CatchUp::OnMark(const HostId& subject, const Sequence& latest) {
@@ -117,7 +142,7 @@ void CatchUp::OnMark(const HostId& subject, const Sequence& latest) {
   if (owed == nullptr) return;
   evidence_at_ = progress_at_ = turn_.now;
   if (latest >= *owed) audit_->owed.Erase(subject);
-  if (audit_->is_listed && audit_->owed.empty()) OnMatch(audit_->peer.id);
+  if (audit_->is_listed && audit_->owed.empty()) FinishAudit();
 }
 
 // ---- Requests ----
@@ -129,6 +154,27 @@ void CatchUp::OnAsk(const HostId& peer) {
 
 bool CatchUp::Accepts(const HostId& peer) const {
   return is_current() && (sync_.is_final || peer == sync_.asked);
+}
+
+ReportRequest CatchUp::RequestReport(const HostId& peer) {
+  // Level 1 drops a message with an unknown field.
+  if (!sync_.has_timed_out || is_whole() || view_.LevelOf(peer) == wire::Level::kFirst) return {};
+  uint64_t first = UINT64_MAX;
+  for (const MemberView& member : view_.table().all()) {
+    if (!member.is_up() || member.id() == turn_.identity.id) continue;
+    if (NeedsMatch(member.id())) first = std::min(first, member.id().hi);
+  }
+  return sync_.report_request = {.is_set = true, .first = first};
+}
+
+// After its initial synchronization, a member stands in for all others, as a complete one does. The
+// exceptions are the members whose values it still lacks.
+MatchReport CatchUp::ReportFor(const HostId& peer, const ReportRequest& request) const {
+  if (!request.is_set || !is_current() || is_complete()) return {};
+  return EncodeMatches(view_.table(), peer, request, [this](const HostId& id) {
+    const auto is_holder = [&id](const auto& each) { return each.second.holder.id == id; };
+    return !NeedsMatch(id) && std::ranges::none_of(missing_, is_holder);
+  });
 }
 
 TimePoint CatchUp::ask_at() const {
@@ -163,8 +209,11 @@ const MemberView* CatchUp::TakeAsk() {
   if (++unanswered_ <= kTriesPerPeer) {
     const bool repeats = IsAlive(sync_.asked) && NeedsMatch(sync_.asked);
     peer = repeats ? view_.Find(sync_.asked) : NextUnmatched();
-  } else if (unanswered_ % 2 == 0) {
-    peer = NextPeer(true);
+  } else {
+    // Every second request goes to a peer that is likely to respond, and can report on the others.
+    sync_.has_timed_out = true;
+    if (unanswered_ % 2 == 0) peer = NextPeer(Among::kReachable);
+    if (peer == nullptr && unanswered_ % 4 != 1) peer = NextPeer(Among::kUnmatched);
   }
   // A peer that was matched earlier may have become complete.
   return peer != nullptr ? peer : NextPeer();
@@ -175,16 +224,18 @@ const MemberView* CatchUp::NextUnmatched() {
   const MemberView* const sponsor = UnmatchedSponsor();
   const bool is_its_turn =
       view_.others_up() <= kFewPeers ? sync_.asked.is_zero() : sync_.matched.size() >= kSample;
-  return sponsor != nullptr && is_its_turn ? sponsor : NextPeer(true);
+  return sponsor != nullptr && is_its_turn ? sponsor : NextPeer(Among::kUnmatched);
 }
 
-const MemberView* CatchUp::NextPeer(bool only_unmatched) {
+const MemberView* CatchUp::NextPeer(Among among) {
   const MemberTable& table = view_.table();
-  size_t& place = places_[only_unmatched ? 1 : 0];
+  size_t& place = places_[static_cast<size_t>(among)];
   for (size_t i = 1; i < table.size(); ++i) {
     const MemberView& member = table[1 + ++place % (table.size() - 1)];
     if (member.state != wire::State::kAlive || member.is_nameless()) continue;
-    if (!only_unmatched || NeedsMatch(member.id())) return &member;
+    if (among == Among::kUnmatched && !NeedsMatch(member.id())) continue;
+    if (among == Among::kReachable && SmoothedRtt(member) == Duration::Zero()) continue;
+    return &member;
   }
   return nullptr;
 }

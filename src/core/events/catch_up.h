@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
@@ -24,7 +25,8 @@ namespace muster::core::events {
 //
 // This member has caught up with ("matched") a peer if the checksums of their version vectors are
 // equal. It has also caught up after a full comparison ("audit"), in which the peer lists the
-// entries that differ, and this member receives everything that it lacked.
+// entries that differ, and this member receives everything that it lacked. Such a comparison also
+// matches the members that the peer had matched before, if the peer names them in a MatchReport.
 //
 // This class sends nothing. At the time ask_at(), the owner must start a comparison with the peer
 // that TakeAsk() returns. At the time complete_at(), the owner must call Run().
@@ -69,11 +71,18 @@ class CatchUp {
   // recently queried peer are accepted.
   bool Accepts(const HostId& peer) const;
 
+  // Returns what to add to the first request of a comparison with `peer`. It is set once any member
+  // has left kTriesPerPeer requests unanswered, because the link to that member may be blocked.
+  ReportRequest RequestReport(const HostId& peer);
+  // Returns the members whose events and values this member has, in response to `peer`.
+  MatchReport ReportFor(const HostId& peer, const ReportRequest& request) const;
+
   // Records that this member has every event and value that `peer` has.
   void OnMatch(const HostId& peer);
   // For each received page of a peer's version vector, call BeginList(), then Owe() for each entry
   // that is ahead of ours, and then EndList().
-  void BeginList(const HostId& peer, bool is_first, bool is_peer_complete);
+  void BeginList(const HostId& peer, bool is_first, bool is_peer_complete,
+                 const MatchReport& report);
   void Owe(const Mark& mark);
   void EndList(bool is_last);
   // Records that a bulk download of retained values (see Transfer) has advanced. This postpones the
@@ -113,9 +122,12 @@ class CatchUp {
     TimePoint met_at = TimePoint::Never();
     bool is_final = false;
     bool has_matched = false;
-    bool is_next_due = false;       // we have caught up with `asked`, so query the next peer
-    HostId asked = {};              // the peer that was queried last
-    std::set<HostId> matched = {};  // the live peers that we have caught up with
+    bool is_next_due = false;           // we have caught up with `asked`, so query the next peer
+    bool has_timed_out = false;         // a peer has left kTriesPerPeer requests unanswered
+    HostId asked = {};                  // the peer that was queried last
+    std::set<HostId> matched = {};      // the live peers that we have caught up with
+    std::set<HostId> relayed = {};      // further live members that such a peer had caught up with
+    ReportRequest report_request = {};  // the last one that was sent
   };
   // A comparison of version vectors with one peer. It ends when the peer has listed all entries
   // that differ, and we have received the events and values that we lacked.
@@ -125,22 +137,30 @@ class CatchUp {
     bool is_listed;
     // The peer's version vector entries that are still ahead of ours, by sender or key.
     LookupMap<HostId, Sequence> owed;
+    std::vector<HostId> relayed;  // the members that the peer had matched when the audit began
   };
   struct MissingValue {
     Sequence rank;
     Process holder;
   };
+  // The live members that NextPeer() chooses from.
+  enum class Among : uint8_t {
+    kAll,
+    kUnmatched,  // we have yet to catch up with them
+    kReachable,  // they have responded to a direct probe
+  };
 
   bool is_current() const { return sync_.met_at == turn_.proofs.met_at; }
   void RestartSyncIfStale();
   void Finish();
+  void FinishAudit();
   bool NeedsMatch(const HostId& peer) const;
   // Returns the peer that accepted our join, if it is up and we have yet to synchronize with it.
   // Otherwise returns null.
   const MemberView* UnmatchedSponsor() const;
   const MemberView* NextUnmatched();
   // Returns the next live member in round-robin order, or null if there is none.
-  const MemberView* NextPeer(bool only_unmatched = false);
+  const MemberView* NextPeer(Among among = Among::kAll);
   // Returns whether a peer that is still running has listed events or values that we still lack.
   bool HasMissingMarks() const;
   bool IsAlive(const HostId& id) const;
@@ -156,9 +176,8 @@ class CatchUp {
   // so that catching up with a peer that also lacks a value does not hide the loss.
   std::map<HostId, MissingValue> missing_;
 
-  // The round-robin cursors of NextPeer() in the member table: [0] for choosing among all live
-  // peers, and [1] for choosing among the peers that we have not caught up with.
-  size_t places_[2] = {turn_.self_tag(), turn_.self_tag()};
+  // The round-robin cursors of NextPeer() in the member table, one for each value of Among.
+  size_t places_[3] = {turn_.self_tag(), turn_.self_tag(), turn_.self_tag()};
   TimePoint asked_at_;
   TimePoint progress_at_;  // when a comparison with a peer or a bulk transfer last advanced
   int unanswered_ = 0;

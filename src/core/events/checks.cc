@@ -71,10 +71,12 @@ void Checks::SendAsk(const HostId& peer, const Address& to) {
     asked_until_ = 0;
     // Without their members, values are dormant, and would differ again and again.
     const bool lacks_list = turn_.proofs.list.at < turn_.proofs.met_at;
-    return only_values_ && lacks_list ? catch_up_.Postpone() : walk_.Begin(peer, to);
+    if (only_values_ && lacks_list) return catch_up_.Postpone();
+    return walk_.Begin(peer, to, catch_up_.RequestReport(peer));
   }
   Ask ask = marks_.Sums();
   ask.after = asked_until_;
+  if (ask.after == 0) ask.report = catch_up_.RequestReport(peer);
   mailer_.Send(to, ask);
 }
 
@@ -87,7 +89,7 @@ bool Checks::OnTreeAnswer(const Source& source, const TreeAnswer& answer) {
     return false;
   }
   walk_.Descend(answer);
-  catch_up_.BeginList(source.sender, is_first, answer.is_complete);
+  catch_up_.BeginList(source.sender, is_first, answer.is_complete, answer.report);
   Audit(answer.marks, !walk_.is_active());
   next_ask_ = turn_.now + kPause;
   if (!walk_.is_active()) transfer_.Reset();
@@ -113,7 +115,7 @@ void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
   }
   if (is_busy() || !catch_up_.Accepts(source.sender)) return;
   const bool has_more = list.marks.size() == kMarksMax;
-  catch_up_.BeginList(source.sender, asked_until_ == 0, list.is_complete);
+  catch_up_.BeginList(source.sender, asked_until_ == 0, list.is_complete, list.report);
   Audit(list.marks, !has_more);
   asked_until_ = has_more ? list.marks.back().subject.hi : 0;
   if (has_more && (is_news || !catch_up_.is_whole() || lists_.Take(turn_.now, 1))) {
@@ -149,13 +151,15 @@ void Checks::OnAsk(const Source& source, const Ask& ask) {
   // Level 1 drops a message with an unknown field.
   const bool is_complete =
       catch_up_.is_complete() && tools_.view.LevelOf(source.sender) > wire::Level::kFirst;
-  mailer_.Send(source.from, MarkList{0, marks_.Differing(ask, is_hidden), is_complete});
+  const MatchReport report = catch_up_.ReportFor(source.sender, ask.report);
+  mailer_.Send(source.from, MarkList{0, marks_.Differing(ask, is_hidden), is_complete, report});
 }
 
 void Checks::OnTreeAsk(const Source& source, const TreeAsk& ask) {
   if (ask.prefix.depth == 0) OnSums(source.sender, ask.sums);
   TreeAnswer answer = marks_.Compare(ask);
   answer.is_complete = catch_up_.is_complete();
+  answer.report = catch_up_.ReportFor(source.sender, ask.report);
   mailer_.Send(source.from, answer);
 }
 

@@ -227,13 +227,38 @@ struct Answer {
   }
 };
 
-// The last byte of a response that lists marks says whether its sender is complete (CATCH_UP.md).
-// It is omitted if false, and below level 6.
+// "Which members have you caught up with, of those whose ids begin at `first` (HostId::hi)?" It can
+// follow a request for marks.
+struct ReportRequest {
+  bool is_set = false;
+  uint64_t first = 0;
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    uint8_t kind = is_set ? 1 : 0;
+    if (f.Continues(is_set)) f.Fixed(kind);
+    is_set = kind == 1;
+    if (is_set) f.Fixed(first);
+  }
+};
+
+// The response to it. match_report.h defines the encoding.
+struct MatchReport {
+  uint64_t checksum = 0;
+  uint64_t members = 0;  // 0: there is no report
+};
+
+// A response that lists marks can end with the progress of its sender's initial synchronization
+// (CATCH_UP.md): the byte 1 if it is complete, or the byte 2 and a report.
 template <typename Fields>
-void VisitCompleteness(Fields& f, bool& is_complete) {
-  std::string_view more = is_complete ? "\1" : "";
-  f.Rest(more);
-  is_complete = more.starts_with('\1');
+void VisitProgress(Fields& f, bool& is_complete, MatchReport& report) {
+  uint8_t kind = is_complete ? 1 : report.members != 0 ? 2 : 0;
+  if (!f.Continues(kind != 0)) return;
+  f.Fixed(kind);
+  is_complete = kind == 1;
+  if (kind != 2) return;
+  f.Fixed(report.checksum);
+  f.Fixed(report.members);
 }
 
 // What the sender has.
@@ -245,12 +270,13 @@ struct MarkList {
   uint32_t digest = 0;      // of all its marks; 0: this answers an Ask
   std::vector<Mark> marks;  // those that are new here, or those that the Ask is about
   bool is_complete = false;
+  MatchReport report = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
     f.Fixed(digest);
     f.List(marks, kMarksMax);
-    VisitCompleteness(f, is_complete);
+    VisitProgress(f, is_complete, report);
   }
 };
 
@@ -260,11 +286,13 @@ struct Ask {
   static constexpr uint8_t kKind = 5;
   uint64_t after = 0;
   uint32_t sums[kSums] = {};
+  ReportRequest report = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
     f.Fixed(after);
     for (uint32_t& sum : sums) f.Fixed(sum);
+    report.Visit(f);
   }
 };
 
@@ -350,11 +378,13 @@ struct TreeAsk {
   static constexpr uint8_t kKind = 11;
   Prefix prefix;
   std::array<uint32_t, kSums> sums = {};
+  ReportRequest report = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
     prefix.Visit(f);
     for (uint32_t& sum : sums) f.Fixed(sum);
+    report.Visit(f);
   }
 };
 
@@ -365,6 +395,7 @@ struct TreeAnswer {
   uint64_t deeper = 0;           // bit i: child i differs, and needs a TreeAsk of its own
   std::vector<Mark> marks = {};  // of the other children that differ
   bool is_complete = false;
+  MatchReport report = {};
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -372,7 +403,7 @@ struct TreeAnswer {
     f.Number(total);
     f.Fixed(deeper);
     f.List(marks, kMarksMax);
-    VisitCompleteness(f, is_complete);
+    VisitProgress(f, is_complete, report);
     f.Check(prefix.depth < Prefix::kDepthMax || deeper == 0);
   }
 };

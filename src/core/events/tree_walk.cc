@@ -4,11 +4,11 @@
 
 namespace muster::core::events {
 
-void TreeWalk::Begin(const HostId& peer, const Address& address) {
+void TreeWalk::Begin(const HostId& peer, const Address& address, const ReportRequest& report) {
   peer_ = peer;
   address_ = address;
   open_.assign(1, Prefix());
-  SendAsk();
+  SendAsk(report);
   // Nothing is lost if this walk ends, and a host that hears nothing begins one in each period.
   tries_ = kTriesMax;
   late_at_ = turn_.now + Mailer::kPatienceMax;
@@ -27,10 +27,12 @@ void TreeWalk::Descend(const TreeAnswer& answer) {
   if (is_active()) SendAsk();
 }
 
-void TreeWalk::SendAsk() {
+void TreeWalk::SendAsk(const ReportRequest& report) {
   const Duration patience = mailer_.HopTimeTo(peer_) * (int64_t{1} << tries_++);
   late_at_ = turn_.now + std::min(patience, Mailer::kPatienceMax);
-  mailer_.Send(address_, marks_.SumsOf(open_.back()));
+  TreeAsk ask = marks_.SumsOf(open_.back());
+  ask.report = report;
+  mailer_.Send(address_, ask);
 }
 
 void TreeWalk::Run() {

@@ -22,7 +22,8 @@ class TreeWalk {
   TreeWalk(const Turn& turn, Mailer* mailer, const MarkTable& marks)
       : turn_(turn), mailer_(*mailer), marks_(marks) {}
 
-  void Begin(const HostId& peer, const Address& address);
+  // Sends the first request of a comparison, together with `report`.
+  void Begin(const HostId& peer, const Address& address, const ReportRequest& report);
   void Stop() { open_.clear(); }
   bool is_active() const { return !open_.empty(); }
   // Returns whether `answer` is the response to the outstanding request.
@@ -34,7 +35,7 @@ class TreeWalk {
   void Run();
 
  private:
-  void SendAsk();
+  void SendAsk(const ReportRequest& report = {});
 
   const Turn& turn_;
   Mailer& mailer_;

@@ -349,6 +349,16 @@ void AddThird(Messages& messages) {
   messages["third/services_patch"] = Sample(services, write, read);
 }
 
+// The match reports of the initial synchronization.
+void AddMatchReports(Messages& messages) {
+  namespace events = core::events;
+  const events::Mark mark = {Id(1), true, {3, 2}, kThen};
+  messages["reports/ask"] = OfGuest(events::Ask{5, {6, 7}, {true, 8}});
+  messages["reports/tree_ask"] = OfGuest(events::TreeAsk{{}, {1, 2, 3}, {true, 8}});
+  messages["reports/marks"] = OfGuest(events::MarkList{0, {mark}, false, {11, 5}});
+  messages["reports/tree_answer"] = OfGuest(events::TreeAnswer{{}, 7, 9, {mark}, false, {11, 5}});
+}
+
 // What level 6 has added for events.
 void AddSixth(Messages& messages) {
   namespace events = core::events;
@@ -430,6 +440,7 @@ Messages AllMessages() {
   AddFifth(messages);
   AddSixth(messages);
   AddQueries(messages);
+  AddMatchReports(messages);
   return messages;
 }
 

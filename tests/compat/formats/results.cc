@@ -4,6 +4,7 @@
 #include "absl/strings/str_join.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/mark_table.h"
+#include "src/core/events/match_report.h"
 #include "src/core/events/retained.h"
 #include "src/core/freshness/freshness.h"
 #include "src/core/members/member_table.h"
@@ -56,6 +57,9 @@ void AddTable(Results& results) {
   const auto text = [](wire::ViewCell cell) { return absl::StrCat(cell.hash, "/", cell.count); };
   results["cell/live"] = text(table.view_cell());
   results["cell/tombstones"] = text(table.tombstone_cell());
+  const core::events::MatchReport report = core::events::EncodeMatches(
+      table, Id(2), {true, Id(3).hi}, [](const HostId& id) { return id.hi % 3 == 0; });
+  results["match_report"] = absl::StrCat(report.checksum, "/", report.members);
   AddRings(table, results);
   for (const bool tombstones : {false, true}) AddRanges(table, tombstones, results);
 }

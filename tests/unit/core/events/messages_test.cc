@@ -85,17 +85,20 @@ TEST(EventMessagesTest, FieldsOutOfBoundsAreRefused) {
 
 TEST(EventMessagesTest, TheLargestFitADatagramThatIsSealed) {
   Options options;
-  options.reserved_bytes = 200;
+  options.reserved_bytes = 180;
   PartHarness h(options);
   h.turn.out.set_epoch(Incarnation::kEpochMax);
   const std::string content(kFragmentBytes, 'a');
   MarkList list{kMax & 0xffffffff, {}};
   list.marks.assign(kMarksMax, {kId, true, kSequence, At(-366LL * 24 * 3600 * 1000)});
+  list.report = {kMax, kMax};
+  const TreeAnswer answer = {{}, kMax, kMax, list.marks, false, list.report};
   // The outbox aborts if a datagram is too large.
-  for (const std::string& body : {BodyOf(LargestFragment(content)), BodyOf(list), BodyOf(Ask())}) {
+  for (const std::string& body :
+       {BodyOf(LargestFragment(content)), BodyOf(list), BodyOf(Ask()), BodyOf(answer)}) {
     h.turn.out.SendTo(PartHarness::AddressOf(1), 1, body);
   }
-  EXPECT_EQ(h.effects.datagrams().size(), 3u);
+  EXPECT_EQ(h.effects.datagrams().size(), 4u);
 }
 
 }  // namespace
