@@ -81,14 +81,15 @@ void AddDetection(const Circumstances& c, const Adder& add) {
       "T: a shorter outage never marks a member as failed");
   add("detection_mean", "time until a crash is first reported, mean", period / 2 + tolerance,
       Unit::kSeconds, "P/2 + T, plus a few round trips");
-  add("detection_latest", "time until all members report a crash, maximum",
-      tolerance + period + longest * 2, Unit::kSeconds,
-      absl::StrCat("T + P + 2 x ", Text(o.ack_timeout_max),
+  const bool is_pair = c.members <= 2;
+  const double latest = tolerance * (is_pair ? 2 : 1) + period + longest * 2;
+  add("detection_latest", "time until all members report a crash, maximum", latest, Unit::kSeconds,
+      absl::StrCat(is_pair ? "2 T" : "T", " + P + 2 x ", Text(o.ack_timeout_max),
                    ", if a third of the members are alive and packet loss is low"));
   add("detection_lonely", "... for a member in contact with at most one other",
-      c.members <= 2 ? tolerance * 2 : std::max(60.0, tolerance * 2), Unit::kSeconds,
-      c.members <= 2 ? "2 T: no third member can confirm it"
-                     : "max(2 T, 1 min): that member may itself be isolated");
+      is_pair ? latest : std::max(60.0, tolerance * 2), Unit::kSeconds,
+      is_pair ? "the same: no third member can confirm it"
+              : "max(2 T, 1 min): that member may itself be isolated");
 }
 
 void AddNews(const Circumstances& c, const Adder& add) {

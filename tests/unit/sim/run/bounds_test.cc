@@ -61,7 +61,7 @@ TEST(BoundsTest, FewMembersHaveFewObserversAndTwoAreLonely) {
   Circumstances two;
   two.members = 2;
   EXPECT_EQ(BoundOf(two, "observers"), 1);
-  EXPECT_EQ(BoundOf(two, "detection_lonely"), 8);
+  EXPECT_EQ(BoundOf(two, "detection_lonely"), 10);
   EXPECT_TRUE(Warns(two, "two members"));
   Circumstances ten;
   ten.members = 10;
@@ -85,6 +85,23 @@ TEST(BoundsTest, ASimulatedClusterKeepsThem) {
     EXPECT_LE(spread.all, BoundOf(circumstances, "detection_latest"));
     EXPECT_LE(spread.all - spread.first, BoundOf(circumstances, "gossip"));
   }
+}
+
+TEST(BoundsTest, APowerFailureInAClusterOfTwoIsReportedWithinTheMaximum) {
+  Circumstances two;
+  two.members = 2;
+  EXPECT_EQ(BoundOf(two, "detection_latest"), 10);
+  Plan plan;
+  plan.members = 2;
+  plan.duration = Duration::Seconds(30);
+  Action& power_failure = plan.actions.emplace_back();
+  power_failure.at = Duration::Seconds(10);
+  power_failure.deed = Deed::kPowerOff;
+  power_failure.members = {1};
+  const std::vector<Spread> spreads = sim::Run(plan).spreads;
+  ASSERT_EQ(spreads.size(), 1U);
+  EXPECT_GT(spreads[0].all, 8);
+  EXPECT_LE(spreads[0].all, BoundOf(two, "detection_latest"));
 }
 
 TEST(WarningsTest, SensibleSettingsHaveNone) {
