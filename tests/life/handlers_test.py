@@ -81,19 +81,30 @@ class HandlersTest(RackTest):
 
     @timing.test(limit=0.1)  # the agent waits only 200 ms for the write of an event
     def test_an_event_whose_handler_ends_the_agent_is_given_up(self):
-        for ending in "kill -KILL $PPID", "kill $PPID", "kill -QUIT $PPID", "$LEAVE":
+        host = add_host(self.rack, "kill -KILL $PPID; exec sleep 999")
+        host.start()
+        host.run("send job")
+        host.agent.wait(DEADLINE)
+        for _ in range(2):
+            host.launch().wait(DEADLINE)
+        host.start()
+        host.succeeds("send next")
+        until(lambda: got(host), ["job", "job", "job", "gap", "next"])
+        assert lost(host)
+        host.says("doctor", 3, "was skipped")
+
+    @timing.test(limit=0.1)
+    def test_a_handler_that_stops_the_agent_runs_once(self):
+        for ending in "$LEAVE", "kill $PPID", "kill -INT $PPID", "kill -QUIT $PPID":
             host = add_host(self.rack, f"{ending}; exec sleep 999")
             leave = "LEAVE=" + " ".join(host.command("leave"))
             host.start(leave)
             host.run("send job")
-            host.agent.wait(DEADLINE)
-            for _ in range(2):
-                host.launch(leave).wait(DEADLINE)
+            self.assertEqual(host.agent.wait(DEADLINE), 0, ending)
             host.start(leave)
             host.succeeds("send next")
-            until(lambda: got(host), ["job", "job", "job", "gap", "next"])
-            assert lost(host)
-            host.says("doctor", 3, "was skipped")
+            until(lambda: got(host), ["job", "next"])
+            assert not lost(host)
 
     def test_a_stop_or_restart_of_the_operator_is_no_try(self):
         host = add_host(self.rack, "echo $$ >$PID; exec sleep 999")

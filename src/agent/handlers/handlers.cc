@@ -54,6 +54,7 @@ Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::
     : loop_(loop),
       wake_(loop),
       events_(events),
+      folder_(folder),
       tags_of_(std::move(tags_of)),
       disk_(loop, kProgramFilesPatienceMs),
       tries_(loop, folder),
@@ -201,6 +202,7 @@ std::unique_ptr<api::EventReader> Handlers::CloseReader(Handler& handler) {
 }
 
 void Handlers::Stop(std::function<void()> stopped) {
+  ConfirmRequests();
   const bool is_of_operator =
       std::ranges::none_of(handlers_, [](const auto& each) { return each->asked != Asked::kNo; });
   for (const auto& handler : handlers_) {
@@ -224,12 +226,16 @@ void Handlers::TellIfStopped() {
   if (stopped_ && running_ == 0 && queries_.is_idle()) std::exchange(stopped_, nullptr)();
 }
 
-void Handlers::NoteRequest(pid_t process) {
+bool Handlers::NoteRequest(pid_t process) {
+  bool is_of_handler = false;
   for (const auto& handler : handlers_) {
     if (!handler->process.is_running()) continue;
     if (process == kUnknownProcess) handler->asked = std::max(handler->asked, Asked::kPerhaps);
-    if (handler->process.Includes(process)) handler->asked = Asked::kYes;
+    if (!handler->process.Includes(process)) continue;
+    handler->asked = std::max(handler->asked, Asked::kYes);
+    is_of_handler = true;
   }
+  return is_of_handler;
 }
 
 void Handlers::ForgetRequests() {
@@ -237,25 +243,31 @@ void Handlers::ForgetRequests() {
   for (const auto& handler : handlers_) handler->asked = Asked::kNo;
 }
 
-void Handlers::NoteRestart() {
+void Handlers::ConfirmRequests() {
   for (const auto& handler : handlers_) {
     if (handler->asked != Asked::kYes || !handler->event) continue;
-    LOG(INFO) << HandlerLine("handler.restart", handler->settings)
+    LOG(INFO) << HandlerLine("handler.stop", handler->settings)
                      .Add("id", handler->event->place.ToString())
                      .Add("detail",
-                          "the handler restarted the agent, so its event counts as handled")
+                          "the handler stopped or restarted the agent, so its event counts as "
+                          "handled")
                      .text();
     Confirm(*handler, handler->event->place);
+    handler->asked = Asked::kConfirmed;
   }
 }
 
 void Handlers::NoteSignal(pid_t process, std::function<void()> noted) {
   is_ending_ = true;
-  NoteRequest(process);
+  const bool is_of_handler = NoteRequest(process);
+  ConfirmRequests();
   for (const auto& handler : handlers_) {
     if (handler->asked == Asked::kNo) TakeBackTry(*handler);
   }
-  tries_.WhenSaved(std::move(noted));
+  if (!is_of_handler || folder_ == nullptr) return tries_.WhenSaved(std::move(noted));
+  // If the cursor cannot be saved, the event is delivered again.
+  folder_->Save(member::FolderWriter::kEvents,
+                [this, noted = std::move(noted)](const absl::Status&) { tries_.WhenSaved(noted); });
 }
 
 void Handlers::Examine(Examined done) {

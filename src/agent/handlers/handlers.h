@@ -49,8 +49,8 @@ class Handlers {
   // Goes on where the last run of the agent, or the last Stop(), has ended. `hub` must outlive
   // the next Stop().
   void Start(api::EventHub* hub);
-  // Kills the programs that run: their events come again. `stopped` runs when no program is left,
-  // maybe within the call. Suspend the QueryHub first.
+  // Kills the programs that run: their events come again, unless they requested the stop. `stopped`
+  // runs when no program is left, maybe within the call. Suspend the QueryHub first.
   void Stop(std::function<void()> stopped);
 
   // Sets `shown_path`. Waits for the disk.
@@ -60,13 +60,11 @@ class Handlers {
   BacklogReport Configure(std::vector<HandlerSettings> settings);
 
   // ---- Who ends the agent ----
-  // `process` has asked for a restart or a leave. If it belongs to a handler, then Stop() counts as
-  // a try of that handler's event.
-  void NoteRequest(pid_t process);
+  // `process` has asked for a restart or a leave. Returns whether it belongs to a handler, whose
+  // event then counts as handled at Stop(). With kUnknownProcess, Stop() counts as an attempt.
+  bool NoteRequest(pid_t process);
   // That restart was refused.
   void ForgetRequests();
-  // Call it before the Stop() of a restart. A handler that has asked for it is done with its event.
-  void NoteRestart();
   // `process` has sent a signal that ends the agent, perhaps without a Stop(). `noted` runs when
   // the process may exit, maybe within the call.
   void NoteSignal(pid_t process, std::function<void()> noted);
@@ -79,7 +77,7 @@ class Handlers {
 
  private:
   // Whether the present run has asked for the agent's end.
-  enum class Asked : uint8_t { kNo, kPerhaps, kYes };
+  enum class Asked : uint8_t { kNo, kPerhaps, kYes, kConfirmed };
 
   struct Handler {
     Handler(uv_loop_t* loop, runtime::Errands* disk)
@@ -122,11 +120,14 @@ class Handlers {
   void Release(Handler& handler);
   void HandleEnd(Handler& handler, const runtime::ProgramRun::Result& result);
   void TellIfStopped();
+  // Marks the events of the handlers that have requested a stop or restart as handled.
+  void ConfirmRequests();
   void Confirm(Handler& handler, const Sequence& place);
 
   uv_loop_t* loop_;
   runtime::Timer wake_;  // a reader has an event
   api::UserEvents* events_;
+  member::FolderWriter* folder_;
   TagsOf tags_of_;
   std::vector<std::unique_ptr<Handler>> handlers_;
   std::vector<std::unique_ptr<Handler>> removed_;  // their programs may still run

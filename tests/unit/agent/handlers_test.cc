@@ -316,8 +316,7 @@ TEST_F(HandlersTest, AStopOfTheOperatorIsNoTry) {
     Start({Shell(kHangsInPoison)});
     if (run == 1) events_.Arrive("poison");
     ASSERT_TRUE(UntilLines("seen", run));
-    handlers_->NoteRequest(getpid());
-    handlers_->NoteRestart();
+    EXPECT_FALSE(handlers_->NoteRequest(getpid()));
     Stop();
   }
   EXPECT_EQ(log_.Count("handler.again"), 0);
@@ -347,8 +346,8 @@ TEST_F(HandlersTest, AHandlerThatRestartsTheAgentIsDone) {
   Start({config});
   events_.Arrive("deploy");
   ASSERT_TRUE(UntilLines("pid", 1));
-  handlers_->NoteRequest(std::stoi(Read("pid")));
-  handlers_->NoteRestart();
+  // Sanitizers replace vfork() with fork(), so the program can run before its process id is known.
+  ASSERT_TRUE(Until([&] { return handlers_->NoteRequest(std::stoi(Read("pid"))); }));
   Stop();
   Start({config});
   events_.Arrive("next");
