@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -21,6 +22,7 @@
 #include "src/api/server.h"
 #include "src/base/version.h"
 #include "src/member/common/host_facts.h"
+#include "src/member/common/lock_watch.h"
 #include "src/member/common/start_failure.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/programs/child.h"
@@ -84,13 +86,19 @@ ExitCode CheckAndRun(const Config& config) {
     LOG(WARNING) << runtime::DetailLine("start.warning", warning);
   }
   runtime::Child::ReapInherited();
-  RunningAgent agent(config, settings, std::move(prepared.keys), std::move(prepared.access),
-                     handover);
-  if (const absl::Status started = agent.Start(); !started.ok()) {
+  std::optional<RunningAgent> agent(std::in_place, config, settings, std::move(prepared.keys),
+                                    std::move(prepared.access), handover);
+  if (const absl::Status started = agent->Start(); !started.ok()) {
     PrintFailure(started);
-    agent.Stop(ExitCode::kError);
+    agent->Stop(ExitCode::kError);
   }
-  return agent.Run();
+  const ExitCode exit_code = agent->Run();
+  if (exit_code == ExitCode::kOk && member::HasLockWatcher(settings.data_dir)) {
+    FlushLog();
+    agent.reset();  // releases the lock
+    member::AwaitLockWatchers(settings.data_dir);
+  }
+  return exit_code;
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
 """A graceful stop delivers the events that the agent has accepted, or warns."""
 
-from programs_test import write
+import shlex
+
+from programs_test import children, write
 from rack import DEADLINE, RackTest, until
 from tests.harness import timing
 
@@ -55,3 +57,28 @@ class LeaveTest(RackTest):
         until(lambda: "id" in host.get("/v1/status"), False)
         host.agent.terminate()
         self.assertEqual(host.agent.wait(DEADLINE), 0)
+
+    def start_container(self, host, script):
+        """Returns the container's process, and the command prefix that enters the container."""
+        agent = shlex.join([host.program, "agent", *host.all_flags()])
+        host.agent = host.spawn("unshare", "--pid", "--fork", "--kill-child", "--mount-proc",
+                                "sh", "-c", f"{agent} & {script}")
+        host.says("status", 0)
+        init, = children(host.agent.pid)
+        return host.agent, ["nsenter", "--pid", "--mount", f"--target={init}"]
+
+    @timing.test(limit=0.1)
+    def test_a_leave_survives_a_container_that_stops_with_the_agent(self):
+        host = self.rack.add()
+        for _ in range(5):
+            container, enter = self.start_container(host, "wait $!")
+            self.assertEqual(host.spawn(*enter, *host.command("leave")).wait(DEADLINE), 0)
+            self.assertEqual(container.wait(DEADLINE), 0)
+
+    def test_an_agent_can_start_right_after_a_leave_in_a_container(self):
+        # A datastore that does not respond delays the exit.
+        host = self.rack.add("--datastore=redis://127.0.0.1")
+        host.drop("tcp dport 6379")
+        _, enter = self.start_container(host, "exec sleep 999")
+        self.assertEqual(host.spawn(*enter, *host.command("leave")).wait(DEADLINE), 0)
+        host.start()

@@ -11,6 +11,9 @@
 #include <sstream>
 #include <string>
 #include <string_view>
+#include <utility>
+
+#include "src/runtime/programs/process_groups.h"
 
 namespace muster::cli {
 namespace {
@@ -53,17 +56,31 @@ bool CanAwaitProcess(pid_t process) {
   return !ArgumentsOfProcess(1).ends_with(arguments);
 }
 
-int OpenPeerProcess(int connection) {
+bool DescendsFromInit(pid_t process) {
+  while (process > 1) process = runtime::ParentOf(process);
+  return process == 1;
+}
+
+// Process 1 of a container can be a script that waits for the agent. It does not wait for a command
+// that entered the container from outside, as with `docker exec`.
+bool MayEndContainer(pid_t agent) {
+  std::string init;
+  std::ifstream("/proc/1/comm") >> init;
+  return init != "systemd" && DescendsFromInit(agent) && !DescendsFromInit(getpid());
+}
+
+// Returns 0 if the process is outside this PID namespace, and -1 after an error.
+pid_t PeerProcess(int connection) {
   ucred peer{};
   socklen_t size = sizeof peer;
-  if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return -1;
-  if (peer.pid != 0) {
-    if (!CanAwaitProcess(peer.pid)) return -1;
-    return static_cast<int>(syscall(kPidfdOpen, peer.pid, 0));
-  }
-  // The agent is outside this PID namespace.
+  return getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? peer.pid : -1;
+}
+
+int OpenPeerProcess(int connection, pid_t peer) {
+  if (peer < 0 || (peer > 0 && !CanAwaitProcess(peer))) return -1;
+  if (peer > 0) return static_cast<int>(syscall(kPidfdOpen, peer, 0));
   int pidfd = -1;
-  size = sizeof pidfd;
+  socklen_t size = sizeof pidfd;
   return getsockopt(connection, SOL_SOCKET, kPeerPidfd, &pidfd, &size) == 0 ? pidfd : -1;
 }
 
@@ -77,10 +94,15 @@ AgentProcess::AgentProcess(Context& context) {
   path.copy(address.sun_path, path.size());
   const int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (connection < 0) return;
-  if (connect(connection, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) {
-    pidfd_ = OpenPeerProcess(connection);
-  }
+  const bool is_connected =
+      connect(connection, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  const pid_t agent = is_connected ? PeerProcess(connection) : -1;
+  pidfd_ = OpenPeerProcess(connection, agent);
   close(connection);
+  if (pidfd_ < 0 || !MayEndContainer(agent)) return;
+  const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (status.ok()) lock_.emplace(status->data_folder.path);
+  if (!lock_ || !lock_->is_active()) close(std::exchange(pidfd_, -1));
 }
 
 AgentProcess::~AgentProcess() {
@@ -90,7 +112,15 @@ AgentProcess::~AgentProcess() {
 bool AgentProcess::AwaitExit(Duration limit) const {
   if (pidfd_ < 0) return true;
   pollfd exited = {pidfd_, POLLIN, 0};
-  return poll(&exited, 1, static_cast<int>(std::min<int64_t>(limit.millis_ceil(), INT_MAX))) > 0;
+  // No event reports the release of a lock.
+  const int64_t step_ms = lock_ ? 5 : INT_MAX;
+  int64_t left_ms = limit.millis_ceil();
+  do {
+    if (poll(&exited, 1, static_cast<int>(std::min(left_ms, step_ms))) > 0) return true;
+    if (lock_ && lock_->IsReleased()) return true;
+    left_ms -= step_ms;
+  } while (left_ms > 0);
+  return false;
 }
 
 }  // namespace muster::cli

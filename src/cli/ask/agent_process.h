@@ -1,7 +1,10 @@
 #pragma once
 
+#include <optional>
+
 #include "src/base/time.h"
 #include "src/cli/common/command_context.h"
+#include "src/member/common/lock_watch.h"
 
 namespace muster::cli {
 
@@ -16,11 +19,13 @@ class AgentProcess {
 
   // Waits for the agent to exit, and returns false if it is still running after `limit`. Returns
   // true immediately if the agent's process cannot be observed, or if it is the container's main
-  // process, whose exit would kill this command.
+  // process, whose exit would kill this command. If that exit may end the container through an
+  // entry script, this waits only until the agent has released its ports and data directory.
   bool AwaitExit(Duration limit) const;
 
  private:
   int pidfd_ = -1;
+  std::optional<member::LockWatch> lock_;
 };
 
 }  // namespace muster::cli

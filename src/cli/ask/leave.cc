@@ -88,7 +88,8 @@ const CommandText kLeaveText = {
   muster leave --agent /var/lib/muster/127.0.0.2_7946/agent.sock
 )",
     R"(Prints how many peers confirmed that the agent is leaving. If the agent runs on this host,
-the command waits until it has exited.
+the command waits until it has exited. In a container that may stop with the agent, the command
+returns just before that exit, so that it is not killed.
 )"};
 
 const CommandText kForceLeaveText = {
