@@ -330,12 +330,14 @@ void RunningAgent::StartJoinLimit(bool is_extended) {
   if (!settings_.join_timeout || member_.driver().join_state() == core::JoinState::kAlone) return;
   if (handover_.is_restart()) return;  // it had joined
   const int64_t limit_ms = settings_.join_timeout->millis_ceil();
-  const int64_t wait_ms = is_extended ? (settings_.options.tolerance * 3).millis() : limit_ms;
+  const int64_t wait_ms = is_extended ? NameWaitMax(member_.facts()).millis() : limit_ms;
   join_limit_.Start(static_cast<uint64_t>(wait_ms), [this, limit_ms, is_extended] {
     if (member_.driver().join_state() == core::JoinState::kJoined) return;
     const Error last = member_.driver().last_join_error();
     // A peer has responded, and waits for the member that had this name to fail.
-    if (last.Is(errors::kPeerBusy) && !is_extended) return StartJoinLimit(/*is_extended=*/true);
+    const bool is_deferred =
+        last.Is(errors::kPeerBusy) || !node().own_state().deferred_at.is_never();
+    if (is_deferred && !is_extended) return StartJoinLimit(/*is_extended=*/true);
     const Error silence(errors::kPeerSilent, "no peer has responded",
                         "use a longer --join-timeout; check that a --join peer is reachable over "
                         "UDP and TCP, and that its name resolves quickly");

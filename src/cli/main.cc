@@ -79,6 +79,10 @@ class ClientTransport : public Transport {
   }
   void ContinueAfter(const std::string& id) override { streams_->set_last_event_id(id); }
   void OnPause(const std::function<bool()>& on_pause) override { streams_->set_on_pause(on_pause); }
+  void SetRetries(bool retries) override {
+    client_->set_retries(retries);
+    streams_->set_retries(retries);
+  }
   const std::string& url() const override { return client_->url(); }
   absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
                                      std::string_view body, Duration timeout) override {

@@ -179,7 +179,7 @@ OwnState Node::own_state() const {
   return {impl_->network_.is_isolated(),       impl_->turn_.is_leaving(),
           impl_->self_.is_on_probation(),      impl_->network_.is_awaiting(),
           impl_->network_.awaits_first_sign(), impl_->turn_.proofs,
-          impl_->reach_.refused_as()};
+          impl_->reach_.refused_as(),          impl_->joining_.deferred_at()};
 }
 JoinState Node::join_state() const { return impl_->joining_.state(); }
 const Error& Node::last_join_error() const { return impl_->joining_.last_error(); }

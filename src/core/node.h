@@ -69,6 +69,8 @@ struct OwnState {
   Proofs proofs = {};
   // No probe arrives, and a member has tested our address in vain. It saw us at this address.
   Address refused_as = {};
+  // Since when a peer has deferred our join, because an unresponsive member still has our name.
+  TimePoint deferred_at = TimePoint::Never();
 };
 
 // What a node gets at its start beside its identity. A guest that needs something of the last run

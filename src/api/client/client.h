@@ -32,6 +32,7 @@ struct ClientTarget {
   std::string token;                                         // can be empty
   std::string last_event_id;                                 // can be empty
   std::function<void(std::string_view warning)> on_warning;  // can be null
+  bool retries = false;
 };
 
 class Transfer;
@@ -55,6 +56,9 @@ class Client {
   }
   // Sent as "Last-Event-ID".
   void set_last_event_id(std::string id) { target_.last_event_id = std::move(id); }
+  // Sent as "Muster-Retry". An agent that is waiting for its name then rejects a request with
+  // `peer_busy` instead of delaying it, and the caller must repeat the request.
+  void set_retries(bool retries) { target_.retries = retries; }
   // Runs when a stream has passed on all lines that have arrived, before it waits for more. It
   // returns false to stop the stream, as `on_line` does. Can be null.
   void set_on_pause(std::function<bool()> on_pause) { on_pause_ = std::move(on_pause); }

@@ -49,13 +49,13 @@ Context::~Context() {
 }
 
 Call::Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,
-           std::string subject, std::optional<standing::List> list)
+           std::string subject, Needs needs)
     : context_(context),
       alive_(context.weak_from_this()),
       exchange_(std::move(exchange)),
       target_(std::move(target)),
       subject_(std::move(subject)),
-      list_(list) {}
+      needs_(needs) {}
 
 Call::~Call() {
   if (counter_ != nullptr && !alive_.expired()) --*counter_;
@@ -98,12 +98,12 @@ void Call::QueueRead(Step step) {
     Warn();
     return step();
   };
-  if (!list_ || !exchange_->is_long() || !IsOnItsWay(context_.backend.facts(), *list_)) {
+  const bool may_wait = (needs_.list || needs_.name) && exchange_->is_long();
+  if (!may_wait || !needs_.IsPending(context_.backend.facts())) {
     return Queue(std::move(read));
   }
   exchange_->Warn(context_.backend.warning());  // in case the agent stops during the wait
-  const TimePoint until = std::min(hold_until_, context_.backend.now() + standing::kHoldMax);
-  context_.held.Add(*list_, until,
+  context_.held.Add(needs_, hold_until_,
                     [self = shared_from_this(), read = std::move(read)] { self->Queue(read); });
 }
 
@@ -123,7 +123,8 @@ Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
   }
   // One change can wake all waiters, so each answer goes through the queue.
   const auto wake = [this, self = shared_from_this(), topic](bool has_news) {
-    const bool is_final = has_news && (!list_ || IsWhole(context_.backend.facts(), *list_));
+    const bool is_final =
+        has_news && (!needs_.list || IsWhole(context_.backend.facts(), *needs_.list));
     QueueRead([this, topic, is_final]() -> Outcome {
       return is_final ? topic->latest()->ReplyTo(request()) : ReadNow(topic);
     });
@@ -173,7 +174,7 @@ void Call::AddWarning(std::string text) {
 }
 
 void Call::Warn(const std::string& more) {
-  std::string text = context_.backend.warning(list_);
+  std::string text = context_.backend.warning(needs_.list);
   absl::StrAppend(&text, text.empty() || more.empty() ? "" : "; ", more);
   absl::StrAppend(&text, text.empty() || added_warning_.empty() ? "" : "; ", added_warning_);
   // It travels as one line of the header.

@@ -126,7 +126,7 @@ class Call : public std::enable_shared_from_this<Call> {
   using Step = std::function<Outcome()>;
 
   Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,
-       std::string subject, std::optional<standing::List> list = std::nullopt);
+       std::string subject, Needs needs = {});
   ~Call();
 
   const std::shared_ptr<Exchange>& exchange() const { return exchange_; }
@@ -148,11 +148,13 @@ class Call : public std::enable_shared_from_this<Call> {
   }
   // Reads the header Muster-Timeout. QueueRead() then leaves time for the answer to arrive.
   absl::Status ReadTimeout();
+  // The latest time for a response, according to that header.
+  TimePoint hold_until() const { return hold_until_; }
   // Adds this text to the Muster-Warning header of the response.
   void AddWarning(std::string text);
   // Runs `step` once, in the queue of all requests.
   void Queue(Step step);
-  // The same for a step that reads the state. It first waits for a list that is on its way, and
+  // The same for a step that reads the state. It first waits for what the call needs, and
   // gives the answer its warning.
   void QueueRead(Step step);
   // Runs `step` again and again, until it has the answer. Each does a small piece of the work.
@@ -187,7 +189,7 @@ class Call : public std::enable_shared_from_this<Call> {
   std::shared_ptr<Exchange> exchange_;
   RequestTarget target_;
   std::string subject_;
-  std::optional<standing::List> list_;  // that the answer shows
+  Needs needs_;
   TimePoint hold_until_ = TimePoint::Never();
   Timers::Id deadline_ = 0;
   size_t* counter_ = nullptr;  // in the context

@@ -1,11 +1,12 @@
 #include "src/api/context/held_reads.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace muster::api {
 
-void HeldReads::Add(standing::List list, TimePoint until, std::function<void()> go_on) {
-  held_.push_back({list, until, std::move(go_on)});
+void HeldReads::Add(Needs needs, TimePoint deadline, std::function<void()> go_on) {
+  held_.push_back({needs, deadline, backend_.now(), std::move(go_on)});
   Plan();
 }
 
@@ -18,7 +19,9 @@ void HeldReads::Look() {
   timer_ = 0;
   const standing::Facts facts = backend_.facts();
   for (Held& each : std::exchange(held_, {})) {
-    const bool waits = facts.now < each.until && IsOnItsWay(facts, each.list);
+    if (each.needs.name && AwaitsName(facts)) each.list_awaited_since = facts.now;
+    const TimePoint end = std::min(each.deadline, each.list_awaited_since + standing::kHoldMax);
+    const bool waits = facts.now < end && each.needs.IsPending(facts);
     waits ? held_.push_back(std::move(each)) : each.go_on();
   }
   Plan();

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <list>
+#include <optional>
 
 #include "src/api/context/schedule.h"
 #include "src/api/offer/backend.h"
@@ -9,6 +10,16 @@
 #include "src/member/standing/lists.h"
 
 namespace muster::api {
+
+// What a request waits for before it runs.
+struct Needs {
+  std::optional<standing::List> list = {};  // the synchronization of this list
+  bool name = false;                        // the end of standing::AwaitsName()
+
+  bool IsPending(const standing::Facts& facts) const {
+    return (name && AwaitsName(facts)) || (list && IsOnItsWay(facts, *list));
+  }
+};
 
 // Delays requests for a list, such as the member or service list, while the agent is still fetching
 // that list from its peers. An immediate response would be incomplete, and some clients ignore the
@@ -22,16 +33,17 @@ class HeldReads {
 
   HeldReads(const Backend* backend, Timers* timers) : backend_(*backend), timers_(*timers) {}
 
-  // Delays one request. Calls `go_on` once the agent is no longer synchronizing `list` with its
-  // peers, or at the deadline `until`, whichever comes first.
-  void Add(standing::List list, TimePoint until, std::function<void()> go_on);
+  // Delays one request. Calls `go_on` once `needs` is no longer pending, or at the client's
+  // `deadline`. The wait for the list takes at most kHoldMax, after any wait for the name.
+  void Add(Needs needs, TimePoint deadline, std::function<void()> go_on);
   // Resumes all waiting requests immediately.
   void End();
 
  private:
   struct Held {
-    standing::List list;
-    TimePoint until;
+    Needs needs;
+    TimePoint deadline;
+    TimePoint list_awaited_since;
     std::function<void()> go_on;
   };
 

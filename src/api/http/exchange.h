@@ -42,6 +42,7 @@ struct Request {
   std::string body;
   int process = 0;           // of the client, on a unix socket; 0: unknown
   std::string timeout = {};  // Muster-Timeout
+  bool retries = false;      // Muster-Retry: 1
 };
 
 // One complete answer. Empty header fields are not sent.

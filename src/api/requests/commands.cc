@@ -53,8 +53,9 @@ JoinResult ResultOfJoin(const std::string& target, const Address& address, const
 
 // An attempt ends before kJoinFor, unless the look-up of a name has taken time, or the agent is
 // waiting for its own name to become free.
-Error Silence(const std::string& target, const Error& last_error) {
-  if (last_error.Is(errors::kPeerBusy)) return last_error;
+Error Silence(const std::string& target, const StatusView& status) {
+  if (status.last_join_error.Is(errors::kPeerBusy)) return status.last_join_error;
+  if (!status.own.deferred_at.is_never()) return NameIsHeld();
   const std::string fact = absl::StrCat("no response within ", FormatDuration(kJoinFor));
   if (Address::Parse(target).ok()) return {errors::kPeerSilent, fact, "check that the host is up"};
   return {errors::kNameServerSilent, fact,
@@ -62,15 +63,14 @@ Error Silence(const std::string& target, const Error& last_error) {
           "/etc/resolv.conf"};
 }
 
-// Answers after the last result, or after kJoinFor.
+// Responds after the last result, or after kJoinFor. The wait for the name extends that time.
 Outcome Join(Backend& backend, Call& call, const std::vector<std::string>& targets) {
   const auto answer = std::make_shared<JoinAnswer>();
   const auto finish = [&backend, answer, targets] {
     JoinAnswer whole = *answer;
     for (const std::string& target : targets) {
       if (std::ranges::count(answer->results, target, &JoinResult::target) > 0) continue;
-      whole.results.push_back(
-          ResultOfJoin(target, Address(), Silence(target, backend.status().last_join_error)));
+      whole.results.push_back(ResultOfJoin(target, Address(), Silence(target, backend.status())));
     }
     return MakeReply(std::move(whole));
   };
@@ -78,7 +78,13 @@ Outcome Join(Backend& backend, Call& call, const std::vector<std::string>& targe
     answer->joined += error.ok() ? 1 : 0;
     answer->results.push_back(ResultOfJoin(target, address, error));
   };
-  call.SetDeadline(kJoinFor, finish);
+  call.SetDeadline(kJoinFor, [&backend, &call, finish]() -> Outcome {
+    const TimePoint now = backend.now();
+    const TimePoint end = std::min(now + NameWaitLeft(backend.facts()), call.hold_until());
+    if (end <= now) return finish();
+    call.SetDeadline(end - now, finish);
+    return kLater;
+  });
   backend.Join(targets, add, call.Later(finish));
   return kLater;
 }
@@ -115,6 +121,11 @@ absl::StatusOr<RestartOrder> ReadRestartOrder(Call& call) {
 }
 
 }  // namespace
+
+Error NameIsHeld() {
+  return {errors::kPeerBusy, "this agent's name is held by a member that is not responding",
+          "wait until that member is marked as failed, or choose another --name"};
+}
 
 Outcome DoJoin(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const JoinRequest request, ParseJoin(call.request().body));

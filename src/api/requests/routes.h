@@ -44,6 +44,8 @@ Outcome DoReload(Context& context, Call& call);
 Outcome DoRestart(Context& context, Call& call);
 // Answers the clients that wait for the leave. Calls on_left when they have their answers.
 void FinishLeave(Context& context);
+// The error of a request that cannot succeed while a peer defers this agent's join.
+Error NameIsHeld();
 
 // force_leave.cc
 Outcome DoForceLeave(Context& context, Call& call);

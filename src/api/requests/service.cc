@@ -69,6 +69,28 @@ std::optional<standing::List> ListOf(const Route& route, const RequestTarget& ta
   return std::nullopt;
 }
 
+// Whether the request gives a wrong result on an agent that has not joined.
+bool NeedsPeers(const Route& route, const RequestTarget& target) {
+  const auto handler = route.handler;
+  return ListOf(route, target) || handler == ExplainMember || handler == DoPing ||
+         handler == CheckReachability || handler == DoForceLeave || handler == ChangeKeys;
+}
+
+// A blocking read has its own time limit, and a client that retries does its own waiting.
+Needs NeedsOf(const Route& route, const RequestTarget& target, const Request& request) {
+  return {ListOf(route, target),
+          NeedsPeers(route, target) && target.Find("wait") == nullptr && !request.retries};
+}
+
+// A client that retries can also wait for agreement or for receipts. The agent cannot delay those
+// requests itself, because the status must stay available, and events must keep their order.
+bool MustRetry(const Backend& backend, const Route& route, const Call& call) {
+  if (!call.request().retries) return false;
+  const bool may_wait = route.handler == ShowStatus || route.handler == SendUserEvent;
+  return (NeedsPeers(route, call.target()) || (may_wait && IsLong(call.request()))) &&
+         AwaitsName(backend.facts());
+}
+
 std::optional<Reply> CheckParameters(const Route& route, const RequestTarget& target) {
   const auto known = absl::StrSplit(ToAbsl(route.parameters), ' ', absl::SkipEmpty());
   for (const auto& [name, value] : target.query) {
@@ -149,28 +171,37 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
     }
     exchange->WarnOfFilter(std::move(warning));
   }
-  const std::optional<standing::List> list = ListOf(*route, *target);
+  const Needs needs = NeedsOf(*route, *target, request);
   const auto call = std::make_shared<Call>(context, std::move(exchange), *std::move(target),
-                                           std::move(subject), list);
+                                           std::move(subject), needs);
   if (const absl::Status read = call->ReadTimeout(); !read.ok()) {
     return reject(*call->exchange(), MakeError(read));
   }
-  call->QueueRead([&context, route, own = call.get()] { return route->handler(context, *own); });
+  // If the agent joined while this request was queued, the request would not wait for its list.
+  if (MustRetry(context.backend, *route, *call)) {
+    return call->exchange()->Answer(MakeError(NameIsHeld()));
+  }
+  call->QueueRead([&context, route, own = call.get()]() -> Outcome {
+    // The wait for the name can also begin while the request waits for its list.
+    if (!MustRetry(context.backend, *route, *own)) return route->handler(context, *own);
+    own->exchange()->Warn("");  // there is no list to warn about
+    return MakeError(NameIsHeld());
+  });
 }
 
 bool Service::WouldHold(const Request& request) const {
   const standing::Facts facts = context_->backend.facts();
   const auto is_on_its_way = std::bind_front(standing::IsOnItsWay, std::cref(facts));
   // Both of them wait for the members.
-  if (!is_on_its_way(standing::List::kServices) && !is_on_its_way(standing::List::kValues)) {
+  if (!is_on_its_way(standing::List::kServices) && !is_on_its_way(standing::List::kValues) &&
+      !AwaitsName(facts)) {
     return false;
   }
   const absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
   const Route* route = nullptr;
   std::string subject;
   if (!target.ok() || FindRoute(request, *target, &route, &subject)) return false;
-  const std::optional<standing::List> list = ListOf(*route, *target);
-  return list && is_on_its_way(*list);
+  return NeedsOf(*route, *target, request).IsPending(facts);
 }
 
 void Service::OnEvent(TimePoint now, const core::Event& event) {

@@ -29,7 +29,6 @@ struct JoinOptions {
 
 constexpr char kJoinPath[] = "/v1/join";
 constexpr size_t kJoinAddressesMax = 64;  // of one request
-constexpr Duration kBusyPeerTimeout = Duration::Seconds(300);
 constexpr Duration kBusyPeerPause = Duration::Millis(500);
 
 Error ErrorOfResult(const api::JoinResult& result) {
@@ -140,7 +139,7 @@ Failure ExplainSilence(const Context& context, Failure failure) {
 // A replacement host is admitted when the member that had its name has failed. That can take longer
 // than one request.
 Result<Answer<api::JoinAnswer>> RequestJoin(Context& context, const std::string& body) {
-  const TimePoint end = context.clock.Now() + context.TimeoutOr(kBusyPeerTimeout);
+  const TimePoint end = context.clock.Now() + context.TimeoutOr(Context::kBusyPeerTimeout);
   for (bool is_first = true;; is_first = false) {
     auto answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, body);
     if (!answer.ok() || answer->joined > 0 || context.clock.Now() >= end) return answer;

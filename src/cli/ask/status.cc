@@ -308,10 +308,27 @@ std::optional<Failure> CheckStatus(const StatusOptions& options) {
                  "muster status --all"};
 }
 
+// If the agent is waiting for its name, returns its status after it has joined and synchronized.
+Result<Answer<api::StatusAnswer>> StatusAfterNameWait(Context& context) {
+  constexpr Duration kSyncTime = Duration::Seconds(2);
+  // Unlike a plain request for the status, a blocking one is repeated during that wait.
+  const std::string path = WithQuery(kStatusPath, {{"wait", "0s"}, {"index", "0"}});
+  auto status = Ask<api::StatusAnswer>(context, "GET", path);
+  if (context.name_wait == Duration::Zero()) return status;
+  const TimePoint end = context.clock.Now() + context.WithinDeadline(kSyncTime);
+  while (status.ok() && !status->ready && PauseForAgent(context, end)) {
+    status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  }
+  return status;
+}
+
 Outcome RunStatus(Context& context, const StatusOptions& options) {
   if (options.all) return RunStatusOfAll(context);
   Output& output = context.output;
-  const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (options.check && status.ok() && status->join.state == "joining") {
+    status = StatusAfterNameWait(context);
+  }
   if (!status.ok()) return status.failure();
   const int64_t now_us = context.clock.UnixMicros();
   const std::vector<api::FindingAnswer> problems = Problems(*status, now_us);

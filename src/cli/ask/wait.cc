@@ -184,8 +184,12 @@ Result<WaitState> FindMemberOrId(Context& context, const Condition& condition,
   return FindMember(condition, only);
 }
 
+TimePoint EndOfWait(const Context& context, TimePoint start) {
+  return start + context.timeout + context.extra_time();
+}
+
 Duration TimeLeft(Context& context, TimePoint start) {
-  return context.timeout - (context.clock.Now() - start);
+  return EndOfWait(context, start) - context.clock.Now();
 }
 
 Failure TimedOut(const Context& context, const std::string& text, const std::string& command) {
@@ -248,12 +252,13 @@ Outcome WaitForService(Context& context, TimePoint start, const Condition& condi
     if (outcome.ok() || !needs_instance || !outcome.failure().Is(errors::kNoSuchMember))
       return outcome;
     timed_out.fact = outcome.failure().what;
-  } while (PauseForAgent(context, start + context.timeout));
+  } while (PauseForAgent(context, EndOfWait(context, start)));
   return timed_out;
 }
 
 Outcome WaitForView(Context& context, TimePoint start) {
-  const auto status = WaitForAgreement(context, context.timeout, context.clock.Now() - start);
+  const auto status =
+      WaitForAgreement(context, context.timeout, context.timeout - TimeLeft(context, start));
   if (!status.ok()) return status.failure();
   PrintAnswer(context.output, status->body, status->name, [&] {
     context.output.Talk(std::to_string(status->agreement.agreeing) + " of " +
@@ -337,7 +342,7 @@ Outcome RunWait(Context& context, const WaitOptions& options) {
       context.output.Talk("waiting up to " + FormatSpan(context.timeout) +
                           " for the agent: " + TerminalSafe(failure.what));
     }
-    if (PauseForAgent(context, start + context.timeout)) continue;
+    if (PauseForAgent(context, EndOfWait(context, start))) continue;
     if (was_gone) failure.exit = ExitCode::kUnreachable;
     return failure;
   }

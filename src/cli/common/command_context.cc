@@ -114,6 +114,32 @@ Failure FailureOfResponse(const api::Response& response, const std::string& url)
   return failure;
 }
 
+// `limit`, or less if the deadline of the command comes first.
+Duration TimeForRequest(const Context& context, Duration limit) {
+  if (context.deadline.is_never()) return limit;
+  return std::min(limit, context.deadline + kGrace - context.clock.Now());
+}
+
+// Repeats `request` while the agent rejects it because it is waiting for its name. If time runs
+// out, the last request accepts whatever the agent knows.
+absl::StatusOr<api::Response> RetryUntilNameIsFree(
+    Context& context, const std::function<absl::StatusOr<api::Response>()>& request) {
+  const TimePoint end =
+      context.clock.Now() + context.WithinDeadline(context.TimeoutOr(Context::kBusyPeerTimeout));
+  for (bool is_first = true;; is_first = false) {
+    const TimePoint start = context.clock.Now();
+    const bool retries = start + kLookForAgent * 2 < end;
+    context.transport.SetRetries(retries);
+    absl::StatusOr<api::Response> response = request();
+    if (!retries || !response.ok() || response->status != 503) return response;
+    const Failure failure = FailureOfResponse(*response, context.transport.url());
+    if (!failure.Is(errors::kPeerBusy)) return response;
+    if (is_first) context.output.Talk("waiting: " + TerminalSafe(failure.Summary()));
+    context.clock.Pause(kLookForAgent);
+    context.name_wait += context.clock.Now() - start;
+  }
+}
+
 bool HasEnded(const Member& member) { return member.status == "failed" || member.status == "left"; }
 
 // Members with the same name can be listed as NAME~ID.
@@ -176,13 +202,17 @@ Result<api::Response> CallKeepingBody(Context& context, std::string_view method,
                                       std::string_view path, std::string_view body,
                                       std::string* answered, std::optional<Duration> timeout) {
   const std::string& url = context.transport.url();
-  Duration limit = timeout.value_or(context.timeout);
-  const Duration left = context.deadline + kGrace - context.clock.Now();
-  const bool is_cut = !context.deadline.is_never() && left < limit;
-  if (is_cut && left < Duration::Millis(1)) return StoppedAfter(context.timeout);
-  if (is_cut) limit = left;
+  const Duration limit = timeout.value_or(context.timeout);
+  if (TimeForRequest(context, Duration::Max()) < Duration::Millis(1)) {
+    return StoppedAfter(context.timeout);
+  }
   context.output.Detail(std::string(method) + " " + std::string(path) + " at " + url);
-  absl::StatusOr<api::Response> response = context.transport.Call(method, path, body, limit);
+  bool is_cut = false;
+  absl::StatusOr<api::Response> response = RetryUntilNameIsFree(context, [&] {
+    const Duration time = TimeForRequest(context, limit);
+    is_cut = time < limit;
+    return context.transport.Call(method, path, body, time);
+  });
   if (response.ok()) context.output.Warn(response->warning);
   if (response.ok() && answered != nullptr) *answered = response->body;
   if (std::optional<Failure> failure =
@@ -202,9 +232,13 @@ std::optional<Failure> Stream(Context& context, std::string_view path, Duration 
     stopped = !on_line(line);
     return !stopped;
   };
-  const absl::StatusOr<api::Response> response =
-      body.empty() ? context.transport.Stream(path, timeout, take)
-                   : context.transport.PostStream(path, body, timeout, take);
+  bool is_repeated = false;
+  const absl::StatusOr<api::Response> response = RetryUntilNameIsFree(context, [&] {
+    const Duration time =
+        std::exchange(is_repeated, true) ? TimeForRequest(context, timeout) : timeout;
+    return body.empty() ? context.transport.Stream(path, time, take)
+                        : context.transport.PostStream(path, body, time, take);
+  });
   if (stopped) return std::nullopt;
   if (!response.ok()) {
     Failure failure = FailureOfStatus(response.status(), url, timeout);
@@ -300,18 +334,19 @@ Result<MemberWord> ResolveMember(Context& context, const std::string& text,
 LongPoll::LongPoll(Context& context, std::string path, Duration limit, Duration longest_wait)
     : context_(context),
       path_(std::move(path)),
-      start_(context.clock.Now()),
-      deadline_(start_ + limit),
+      limit_(limit),
+      deadline_(context.clock.Now() - context.extra_time() + limit),
       longest_wait_(longest_wait) {}
 
 Result<api::Response> LongPoll::Next() {
   // While a list has a warning, the agent responds early. That must not become a busy loop.
   constexpr Duration kRetryInterval = Duration::Millis(100);
-  const Duration pause = std::min(asked_at_ + kRetryInterval, deadline_) - context_.clock.Now();
+  const TimePoint deadline = deadline_ + context_.extra_time();
+  const Duration pause = std::min(asked_at_ + kRetryInterval, deadline) - context_.clock.Now();
   if (stuck_ && pause > Duration::Zero()) context_.clock.Pause(pause);
-  const Duration left = deadline_ - context_.clock.Now();
+  const Duration left = deadline - context_.clock.Now();
   if (left < Duration::Millis(1)) {
-    return Failure{errors::kTimedOut, "timed out after " + FormatSpan(deadline_ - start_), "", ""};
+    return Failure{errors::kTimedOut, "timed out after " + FormatSpan(limit_), "", ""};
   }
   asked_at_ = context_.clock.Now();
   if (!version_) {

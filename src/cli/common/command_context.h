@@ -41,6 +41,8 @@ class Transport {
   virtual void ContinueAfter(const std::string& /*id*/) {}
   // For later streams, as api::Client::set_on_pause. The function can use Call().
   virtual void OnPause(const std::function<bool()>& /*on_pause*/) {}
+  // For later requests, as api::Client::set_retries.
+  virtual void SetRetries(bool /*retries*/) {}
   virtual const std::string& url() const = 0;
   virtual absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
                                              std::string_view body, Duration timeout) = 0;
@@ -106,6 +108,8 @@ class Process {
 // What a command needs from outside. Only one thread uses it.
 struct Context {
   static constexpr Duration kUsualTimeout = Duration::Seconds(10);
+  // Without --timeout, the longest wait for a peer that cannot admit the agent yet.
+  static constexpr Duration kBusyPeerTimeout = Duration::Seconds(300);
 
   Transport& transport;
   Output& output;
@@ -114,7 +118,11 @@ struct Context {
   Duration timeout = kUsualTimeout;         // --timeout
   bool timeout_given = false;               // then it also limits streams and --watch
   TimePoint deadline = TimePoint::Never();  // of the whole command, if the user gave --timeout
+  // How long requests have waited for the agent's name to become free.
+  Duration name_wait = Duration::Zero();
 
+  // The wait for the name counts only toward an explicit --timeout.
+  Duration extra_time() const { return timeout_given ? Duration::Zero() : name_wait; }
   // --timeout, if the user gave it.
   Duration TimeoutOr(Duration otherwise) const { return timeout_given ? timeout : otherwise; }
   // The same or a shorter time, which ends at the deadline.
@@ -143,7 +151,8 @@ std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& resp
 
 // Sends one request. An HTTP error, a missing answer and an interruption become a Failure with the
 // documented exit code. Without `timeout`, that of the context holds. No request lasts much
-// longer than the deadline of the context.
+// longer than the deadline of the context. While the agent is waiting for its name, a request that
+// needs its peers is repeated.
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
                            std::string_view body = {}, std::optional<Duration> timeout = {});
 
@@ -265,8 +274,8 @@ class LongPoll {
  private:
   Context& context_;
   std::string path_;
-  TimePoint start_;
-  TimePoint deadline_;
+  Duration limit_;
+  TimePoint deadline_;  // without Context::extra_time()
   Duration longest_wait_;
   std::optional<uint64_t> version_;
   TimePoint asked_at_;

@@ -270,11 +270,17 @@ void Joining::EndAttempt(StreamId stream, const Error& error, const HostId& hold
 
 // ---- Questions ----
 
+TimePoint Joining::deferred_at() const {
+  TimePoint first = TimePoint::Never();
+  for (const Joiner::Attempt& attempt : joiner_.attempts()) {
+    first = std::min(first, attempt.deferred_at);
+  }
+  return first;
+}
+
 JoinState Joining::state() const {
   if (joiner_.joined() || view_.others_up() > 0) return JoinState::kJoined;
-  for (const Joiner::Attempt& attempt : joiner_.attempts()) {
-    if (!attempt.deferred_at.is_never()) return JoinState::kJoining;
-  }
+  if (!deferred_at().is_never()) return JoinState::kJoining;
   if (hints_.IsJoining(turn_.now) && (hints_.has_waves() || joiner_.hint_attempts() > 0)) {
     return JoinState::kJoining;
   }

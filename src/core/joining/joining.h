@@ -77,6 +77,8 @@ class Joining : public Part {
   void Finish(StreamId stream) { EndAttempt(stream, {}); }
 
   JoinState state() const;
+  // When the oldest running attempt was first deferred. Never, if none was.
+  TimePoint deferred_at() const;
   bool has_joined() const { return joiner_.joined(); }
   const Error& last_error() const { return joiner_.last_error(); }
   bool HasAddresses() const {

@@ -146,6 +146,18 @@ bool IsOnItsWay(const Facts& facts, List list) {
                          : facts.uptime() < kHoldMax;
 }
 
+Duration NameWaitMax(const Facts& facts) { return facts.tolerance * 3; }
+
+Duration NameWaitLeft(const Facts& facts) {
+  if (facts.own.deferred_at.is_never()) return Duration::Zero();
+  return std::max(facts.own.deferred_at + NameWaitMax(facts) - facts.now, Duration::Zero());
+}
+
+bool AwaitsName(const Facts& facts) {
+  return NameWaitLeft(facts) > Duration::Zero() && !facts.has_company &&
+         !IsWhole(facts, List::kMembers);
+}
+
 bool AwaitsFirstSync(const Facts& facts) {
   if (facts.was_member || facts.milestones.was_ready || IsOpeningSqlite(facts)) return false;
   const State state = StateOf(facts);

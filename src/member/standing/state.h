@@ -59,6 +59,12 @@ bool IsSyncAbandoned(const Facts& facts);
 bool IsWhole(const Facts& facts, List list);
 // Whether the list is incomplete but expected soon, so that a request should wait for it.
 bool IsOnItsWay(const Facts& facts, List list);
+// The longest time that requests and --join-timeout wait for the member that has our name to fail.
+Duration NameWaitMax(const Facts& facts);
+// The rest of that time. It is zero unless a peer is deferring our join.
+Duration NameWaitLeft(const Facts& facts);
+// Whether the member has no lists yet, but expects to be admitted as soon as its name is free.
+bool AwaitsName(const Facts& facts);
 // Whether a new member is not ready yet, because it is still searching for peers or synchronizing.
 bool AwaitsFirstSync(const Facts& facts);
 // Whether the members, services and retained values were all fetched from a peer, or there is no

@@ -17,6 +17,31 @@ class WaitTest : public CommandTest {
   }
 };
 
+// The agent rejects requests for 15 s, and its first list then has only one member.
+class WaitForNameTest : public CommandTest {
+ protected:
+  WaitForNameTest() {
+    const Reply held{
+        .status = 503,
+        .body = R"({"error":{"code":"unavailable","cause":"peer_busy","message":"name is held"}})",
+        .takes = Duration::Seconds(1)};
+    for (int i = 0; i < 15; ++i) agent_.On("GET /v1/members", held);
+    agent_.On("GET /v1/members", MembersJson(1, {MemberJson{"web-1"}}));
+    agent_.On("GET /v1/members", MembersJson(2, ThreeMembers()));
+  }
+};
+
+TEST_F(WaitForNameTest, TheDefaultTimeoutExcludesTheWait) {
+  EXPECT_EQ(Run("wait --for count>=2"), ExitCode::kOk) << err_;
+  EXPECT_EQ(CountOf(err_, "waiting: name is held\n"), 1u);
+}
+
+TEST_F(WaitForNameTest, AnExplicitTimeoutIncludesTheWait) {
+  const TimePoint start = clock_.Now();
+  EXPECT_NE(Run("wait --for count>=2 --timeout 5s"), ExitCode::kOk);
+  EXPECT_LT(clock_.Now() - start, Duration::Seconds(7));
+}
+
 TEST_F(WaitTest, ConditionsOnTheMembersOfNow) {
   MemberJson left{"old", "left"};
   left.id = std::string(32, '4');
