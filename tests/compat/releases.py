@@ -14,9 +14,10 @@ CACHE = os.path.expanduser("~/.cache/muster-releases")
 FOUND = "RELEASED_PROGRAMS"  # how `run` passes the result of all_programs() to the tests
 
 # A released commit for each version of the formats on the network and on disk.
-COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c", 5: "f88217f6", 7: "6e773404"}
+COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c", 5: "f88217f6", 7: "6e773404",
+           9: "93918c75"}
 # The formats that no release has. They have records, but no program runs beside this one.
-UNRELEASED = [6, 8, 9]
+UNRELEASED = [6, 8]
 # The releases that have libmuster.
 WITH_LIBRARY = [commit for version, commit in COMMITS.items() if version >= 4]
 
