@@ -10,6 +10,7 @@ import tempfile
 from tests.harness import programs
 
 CHECKOUT = os.environ.get("TEST_CHECKOUT", programs.TOP)  # Bazel runs the tests in a copy
+GIT = ["git", "-c", f"safe.directory={CHECKOUT}", "-C", CHECKOUT]  # root may not be its owner
 CACHE = os.path.expanduser("~/.cache/muster-releases")
 FOUND = "RELEASED_PROGRAMS"  # how `run` passes the result of all_programs() to the tests
 
@@ -20,6 +21,8 @@ COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c", 5: "f88217
 UNRELEASED = [6, 8]
 # The releases that have libmuster.
 WITH_LIBRARY = [commit for version, commit in COMMITS.items() if version >= 4]
+# The releases that have the Python, Go and JavaScript clients, and their conformance suite.
+WITH_CLIENTS = [commit for version, commit in COMMITS.items() if version >= 9]
 
 PROGRAM = "muster"
 LIBRARY = "libmuster.so.0"
@@ -27,7 +30,7 @@ HEADERS = ["include/muster.h", "include/muster.hpp"]
 
 
 class MissingError(Exception):
-    """There is no released program, and none can be built. The text names the remedy."""
+    """A release is not there, and cannot be built or extracted. The text names the remedy."""
 
 
 def files_of(commit):
@@ -66,13 +69,16 @@ def all_programs():
     return {commit: program(commit) for commit in COMMITS.values()}
 
 
+def has_commit(commit):
+    return subprocess.call([*GIT, "cat-file", "-e", f"{commit}^{{commit}}"],
+                           stderr=subprocess.DEVNULL) == 0
+
+
 def build_release(commit):
     """Builds the files of this release, and keeps them in CACHE."""
     remedy = "let MUSTER_RELEASES name a folder with " + ", ".join(
         f"{commit}/{name}" for name in files_of(commit))
-    known = subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=CHECKOUT,
-                           stderr=subprocess.DEVNULL)
-    if known.returncode != 0:
+    if not has_commit(commit):
         raise MissingError(
             f"cannot build the release {commit}, because this copy of the repository lacks that "
             f"commit: run 'git fetch --unshallow', or {remedy}")
@@ -94,13 +100,20 @@ def build_release(commit):
             os.replace(f"{kept}.new", kept)
 
 
+def extract(commit, folder):
+    """Writes the sources of this commit to the folder."""
+    if not has_commit(commit):
+        raise MissingError(f"this copy of the repository lacks the commit {commit}: use a clone "
+                           "with the full history, or run 'git fetch --unshallow'")
+    files = subprocess.check_output([*GIT, "archive", commit])
+    subprocess.run(["tar", "-x"], cwd=folder, input=files, check=True)
+
+
 @contextlib.contextmanager
 def unpacked(commit):
     """A folder with the sources of this commit. It is removed with all that was built there."""
     with tempfile.TemporaryDirectory(prefix="muster-release-") as source:
-        files = subprocess.run(["git", "archive", commit], cwd=CHECKOUT, check=True,
-                               stdout=subprocess.PIPE).stdout
-        subprocess.run(["tar", "-x"], cwd=source, input=files, check=True)
+        extract(commit, source)
         try:
             yield source
         finally:

@@ -63,7 +63,7 @@ _TAGGED = {
     "library": "libmuster beside agents, and in Python, Redis and other programs (needs root)",
     "sweeps": "statistical runs of the simulator",
     "page": "the web UI and the HTML manual, in Chromium (needs root)",
-    "compat": "released programs beside this one, in an upgrade and a rollback (needs root)",
+    "compat": "released programs and clients beside this one; upgrade and rollback (needs root)",
     "field": "fault injection with real agents, disks and commands (needs root)",
     "burst": "the short form of the benchmark with Feathers and Redis",
     "scale": "the short form of the benchmark with thousands of scripted members",
@@ -106,6 +106,8 @@ STAGES = {
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
     "long-stacks": Stage("all application stacks under muster run (needs root)",
                          Bazel(targets="//tests/stacks:long"), "stacks"),
+    "long-clients": Stage("the tests of the released JavaScript packages, with this agent "
+                          "(needs root)", Bazel(targets="//tests/compat:long_clients")),
     "conda": Stage(
         "the manual's recipes with conda-forge's nginx, Traefik and Prometheus (needs root)",
         Script("tests/balancers/run --conda")),
@@ -123,7 +125,7 @@ STAGES = {
 GROUPS = {
     "all": "lint build quick rest layers threads checked manual package supervisors bazel "
            "modules editor",
-    "release": "long-sweeps long-threads long-checked long-stacks conda power-cuts files "
-               "artifacts",
+    "release": "long-sweeps long-threads long-checked long-stacks long-clients conda power-cuts "
+               "files artifacts",
     "tidy": "lint clang-tidy editor",
 }
