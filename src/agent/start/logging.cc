@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <csignal>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -16,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "src/agent/common/glog_sink.h"
+#include "src/agent/start/crash_report.h"
 #include "src/base/check.h"
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
@@ -79,17 +79,11 @@ absl::StatusOr<int> OpenLogFile(const std::string& path) {
   return LogFileError(errno, path);
 }
 
-// The lines before a crash say most about it.
-void FlushAtCrashes() {
-  struct sigaction action = {};
-  action.sa_handler = [](int signal) {
-    FlushLog();
-    std::raise(signal);  // now it ends the process
-  };
-  action.sa_flags = static_cast<int>(SA_RESETHAND);
-  for (const int signal : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV}) {
-    sigaction(signal, &action, nullptr);
-  }
+// The reason for an abort belongs next to the crash report, in the same format.
+void LogFailedCheck(std::string_view text) {
+  const std::string line = Format("error", text.substr(0, text.find('\n')));
+  if (file_writer != nullptr) file_writer->Write(line);
+  LogWriter::StandardError().Write(line);
 }
 
 }  // namespace
@@ -98,6 +92,7 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
   if (!log_file.empty()) {
     MUSTER_ASSIGN_OR_RETURN(const int fd, OpenLogFile(log_file));
     file_writer = new LogWriter(fd);
+    SetCrashReportDescriptor(fd);
   }
   log_format = format;
   // The journal shows its own time before each line. Programs that read JSON want one all the same.
@@ -113,8 +108,8 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
   }
   google::AddLogSink(new Sink(file_writer != nullptr ? file_writer : &LogWriter::StandardError()));
   GlogSink::Install();
-  SetCheckPrinter([](std::string_view line) { LogWriter::StandardError().Write(line); });
-  FlushAtCrashes();
+  SetCheckPrinter(LogFailedCheck);
+  ReportCrashes(format, has_own_clock, [] { FlushLog(); });
   return absl::OkStatus();
 }
 
@@ -155,7 +150,10 @@ void ReopenLog(const std::string& log_file) {
   if (file_writer == nullptr) return;
   file_writer->SwitchTo([log_file] {
     const absl::StatusOr<int> fd = OpenLogFile(log_file);
-    if (fd.ok()) return *fd;
+    if (fd.ok()) {
+      SetCrashReportDescriptor(*fd);
+      return *fd;
+    }
     LOG(WARNING) << runtime::DetailLine("reload.failed", ToStd(fd.status().message()));
     return -1;
   });

@@ -116,9 +116,10 @@ TEST(LoggingDeathTest, ACrashLosesNoLine) {
     for (int i = 1; i <= 2000; ++i) LOG(INFO) << "line " << i;
     MUSTER_CHECK(getpid() == 0);
   };
-  EXPECT_EXIT(
-      crash(), testing::KilledBySignal(SIGABRT),
-      "level=info message=\"line 2000\"\n.*small_parts_test.cc:.*check failed: getpid\\(\\) == 0");
+  EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT),
+              "level=info message=\"line 2000\"\n.*small_parts_test.cc:.*check failed: "
+              "getpid\\(\\) == 0\"\n"
+              ".*event=agent.crashed version=.* signal=SIGABRT");
 }
 
 TEST(LoggingDeathTest, ACrashDoesNotWaitForAReader) {
