@@ -1,13 +1,17 @@
 """`muster feed exec:COMMAND` (src/manual/feed-programs.md), and warnings about templates."""
 
 import json
+import os
 from pathlib import Path
 
+from rack import DEADLINE
 from rack import RackTest
 from rack import read
 from rack import stays
 from rack import until
 from rack import with_tolerance
+
+LARGE = 60_000_000  # bytes
 
 
 class FeedProgramTest(RackTest):
@@ -61,6 +65,48 @@ class FeedProgramTest(RackTest):
             self.assertNotEqual(code, 0, said)
             self.assertIn(message, said)
             self.assertEqual(read(self.file), "old")
+
+    def test_a_file_of_60_mb_is_updated_within_256_mib(self):
+        self.host.before = ["prlimit", f"--as={256 << 20}"]
+        template = self.folder / "large.template"
+        template.write_text("x" * LARGE + "{{each}}{{port}},{{end}}")
+        program = f"exec:head -c {LARGE} /dev/zero; grep -oP 'port\\W+\\K\\d+' | tr '\\n' ,"
+        for port, kind in (81, program), (82, str(template)):
+            for path in self.file, self.folder / ".list.before-feed":
+                path.write_bytes(path.name[:1].encode() * LARGE)
+            feed = self.host.spawn(
+                *self.host.command(f"feed --service web --to {self.file} --check true", kind))
+            until(lambda: self.file.read_bytes()[LARGE:], b"80," if port == 81 else b"80,81,")
+            self.register(port)
+            until(lambda: self.file.read_bytes().endswith(f"{port},".encode()))
+            feed.kill()
+            feed.wait()
+        self.assertNotIn("memory", self.host.log())
+        for path in self.file, template, *self.folder.glob(".list*"):
+            path.unlink()
+
+    def test_a_feed_without_enough_memory_keeps_the_old_file_and_recovers(self):
+        self.host.before = ["prlimit", f"--as={100 << 20}"]
+        template = self.folder / "large.template"
+        template.write_text("{{each}}{{port}}{{end}}")
+        os.truncate(template, LARGE)
+        for kind, size in (("exec:cat /dev/zero", 3), (str(template), 3), ("nginx", 2 * LARGE),
+                           ("haproxy", 2 * LARGE), ("hosts", LARGE)):
+            self.file.write_text("old")
+            os.truncate(self.file, size)
+            before = self.host.log().count("too little memory")
+            feed = self.host.spawn(
+                *self.host.command(f"feed --service web --to {self.file} --once", kind))
+            self.assertEqual(feed.wait(DEADLINE), 1)
+            self.assertEqual(self.host.log().count("too little memory"), before + 1)
+            self.assertEqual(self.file.stat().st_size, size)
+        self.file.unlink()
+        self.follow("exec:grep -q :81\\\" && cat /dev/zero; echo small")
+        self.host.ask("PUT", "/v1/services/web:81", {"status": "up"})
+        until(lambda: self.host.log().count("too little memory"), before + 2)
+        self.assertEqual(read(self.file), "small\n")
+        self.host.ask("DELETE", "/v1/services/web:81")
+        until(lambda: "problem resolved" in self.host.log())
 
     def test_renderer_runs_only_for_changes_and_not_for_flapping(self):
         runs = self.folder / "runs"

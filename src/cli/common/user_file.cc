@@ -3,11 +3,13 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <string_view>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
@@ -39,18 +41,20 @@ Failure Unreadable(const UserFile& file, const std::string& what, int number) {
 Result<std::string> ReadUserFile(const UserFile& file, struct stat* info) {
   const std::string what = "cannot read the " + file.kind + " " + file.path;
   std::FILE* const opened = std::fopen(file.path.c_str(), "rbe");
-
   if (opened == nullptr) return Unreadable(file, what, errno);
-  if (info != nullptr) fstat(fileno(opened), info);
+  const absl::Cleanup close_it = [opened] { std::fclose(opened); };
+  struct stat status {};
+  fstat(fileno(opened), &status);
+  if (info != nullptr) *info = status;
   std::string bytes;
   char buffer[4096];
+  bytes.reserve(std::min(static_cast<size_t>(status.st_size), file.bytes_max + sizeof buffer));
   size_t got = 0;
   while (bytes.size() <= file.bytes_max &&
          (got = std::fread(buffer, 1, sizeof buffer, opened)) > 0) {
     bytes.append(buffer, got);
   }
   const int error = std::ferror(opened) != 0 ? errno : 0;
-  std::fclose(opened);
   if (error != 0) return Unreadable(file, what, error);
   if (bytes.size() > file.bytes_max) {
     return Failure{file.exit,
@@ -58,7 +62,10 @@ Result<std::string> ReadUserFile(const UserFile& file, struct stat* info) {
                     "check that this is the right file, or shorten it"}};
   }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
-  if (text.ok()) return std::string(*text);
+  if (text.ok()) {
+    bytes.erase(0, bytes.size() - text->size());  // a byte order mark
+    return bytes;
+  }
   Failure failure(file.exit, Error::Of(text.status()).During(what));
   failure.remedy = absl::StrReplaceAll(failure.remedy, {{"FILE", ShellWord(file.path)}});
   return failure;

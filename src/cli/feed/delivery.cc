@@ -105,8 +105,8 @@ void Delivery::SetText(std::string text) {
   text_ = std::move(text);
 }
 
-void Delivery::Take(std::string text, std::vector<Instance> instances, size_t held) {
-  if (options_.kind != "haproxy") SetText(std::move(text));
+void Delivery::Take(std::optional<std::string> text, std::vector<Instance> instances, size_t held) {
+  if (text && options_.kind != "haproxy") SetText(*std::move(text));
   has_list_ = true;
   instances_ = std::move(instances);
   held_ = held;
@@ -139,7 +139,7 @@ bool Delivery::Run() {
   const bool needs_new_slots = is_file && failure && haproxy_->lacks_slots();
   const bool has_haproxy_all = haproxy_ && !needs_new_slots && haproxy_problem_.Note(failure);
   if (context_.clock.Now() >= next_look_) {
-    const Result<bool> changed = Write();
+    const Result<bool> changed = CatchOutOfMemory([this] { return Write(); });
     const bool is_urgent = !changed.ok() && options_.check.empty();
     next_look_ = is_file ? context_.clock.Now() + (is_urgent ? kCheckPeriod : kLookPeriod)
                          : TimePoint::Never();
@@ -191,7 +191,7 @@ Result<bool> Delivery::UpdateSharedFile() {
   if (const auto old = ReadTarget(options_.to); !old.ok()) {
     return old.failure();
   } else if (*old && WithHostsBlock(**old, options_.service, text_) == *old) {
-    written_ = text_;
+    written_ = ChecksumOf(text_);
     return false;
   }
   // A feed holds the lock while its --check runs.
@@ -209,45 +209,49 @@ Result<bool> Delivery::UpdateSharedFile() {
 }
 
 Result<bool> Delivery::UpdateFile() {
-  const Result<std::optional<std::string>> old = ReadTarget(options_.to);
-  if (!old.ok()) return old.failure();
-  const std::string nothing;
-  const std::string& old_text = old->has_value() ? **old : nothing;
-  const Result<std::string> content = ContentFor(old_text);
-  if (!content.ok()) return content.failure();
-  if (*old == *content) {
-    written_ = text_;
+  Result<std::optional<std::string>> read = ReadTarget(options_.to);
+  if (!read.ok()) return read.failure();
+  const bool existed = read->has_value();
+  std::string old = (*std::move(read)).value_or("");
+  const bool is_hosts = options_.kind == "hosts";
+  const Result<std::string> hosts = is_hosts ? HostsContent(old) : std::string();
+  if (!hosts.ok()) return hosts.failure();
+  const std::string& content = is_hosts ? *hosts : text_;
+  if (existed && old == content) {
+    written_ = ChecksumOf(text_);
     return false;
   }
-  Replacement replacement{*content};
+  if (std::optional<Failure> failure = Rescue(old)) return *failure;
+  const size_t old_checksum = ChecksumOf(old);
+  std::string().swap(old);  // frees memory for the input of --check
+  Replacement replacement{content};
   // Several feeds can have their blocks in one hosts file.
-  if (options_.kind == "hosts")
-    replacement.writer = "." + api::Client::EscapePath(options_.service);
+  if (is_hosts) replacement.writer = "." + api::Client::EscapePath(options_.service);
   if (!options_.check.empty()) {
     replacement.check = [&](const std::string& path) -> std::optional<Failure> {
-      if (std::optional<Failure> failure = Check(path, *content)) return failure;
+      if (std::optional<Failure> failure = Check(path, content)) return failure;
       const Result<std::optional<std::string>> now = ReadTarget(options_.to);
-      if (now.ok() && *now == *old) return std::nullopt;
+      if (!now.ok()) return now.failure();
+      if (*now ? existed && ChecksumOf(**now) == old_checksum : !existed) return std::nullopt;
       return Failure{errors::kFeedFile,
                      "another process changed " + options_.to + " while --check was running", "",
                      ""};
     };
   }
-  if (std::optional<Failure> failure = Rescue(old_text)) return *failure;
   if (std::optional<Failure> failure = ReplaceFile(options_.to, replacement)) return *failure;
-  if (!is_own_) SaveChecksum(options_.to, *content);
-  if (written_ == text_) {
-    context_.output.Talk(*old ? "warning: another process changed " + TerminalSafe(options_.to) +
-                                    "; the list was restored"
-                              : "warning: another process removed " + TerminalSafe(options_.to) +
-                                    "; the list was restored");
+  if (!is_own_) SaveChecksum(options_.to, content);
+  const size_t checksum = ChecksumOf(text_);
+  if (written_ == checksum) {
+    context_.output.Talk(existed ? "warning: another process changed " + TerminalSafe(options_.to) +
+                                       "; the list was restored"
+                                 : "warning: another process removed " + TerminalSafe(options_.to) +
+                                       "; the list was restored");
   }
-  written_ = text_;
+  written_ = checksum;
   return true;
 }
 
-Result<std::string> Delivery::ContentFor(const std::string& old) const {
-  if (options_.kind != "hosts") return text_;
+Result<std::string> Delivery::HostsContent(const std::string& old) const {
   if (std::optional<std::string> content = WithHostsBlock(old, options_.service, text_)) {
     return *std::move(content);
   }
@@ -276,13 +280,13 @@ std::optional<Failure> Delivery::Check(const std::string& path, const std::strin
 }
 
 std::optional<Failure> Delivery::Rescue(const std::string& old) {
-  if (options_.kind == "hosts" || old.empty() || old == written_ || old == rescued_) {
-    return std::nullopt;
-  }
+  if (options_.kind == "hosts" || old.empty()) return std::nullopt;
+  const size_t checksum = ChecksumOf(old);
+  if (checksum == written_ || checksum == rescued_) return std::nullopt;
   if (!written_ && (is_own_ ? is_own_(old) : HasChecksum(options_.to, old))) return std::nullopt;
   const Result<std::string> copy = KeepCopy(options_.to, old);
   if (!copy.ok()) return copy.failure();
-  rescued_ = old;
+  rescued_ = checksum;
   context_.output.Talk("this feed did not write " + TerminalSafe(options_.to) +
                        "; a backup was saved as " + TerminalSafe(*copy));
   return std::nullopt;

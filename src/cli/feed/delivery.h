@@ -57,7 +57,8 @@ class Delivery {
 
   // `text` is for the file, except that HAProxy's is made from `instances`. `held` of them are no
   // longer up, but are listed because all instances are flapping.
-  void Take(std::string text, std::vector<Instance> instances, size_t held);
+  // Without `text`, the previous one stays.
+  void Take(std::optional<std::string> text, std::vector<Instance> instances, size_t held);
   // Whether the destination may already have a list, from whatever source.
   bool MayReplaceList() const;
   // Does what is due. True if nothing is left to do.
@@ -71,7 +72,7 @@ class Delivery {
   Result<bool> Write();
   Result<bool> UpdateFile();        // looks at the file, and gives it the list unless it has it
   Result<bool> UpdateSharedFile();  // the same, in turn with other feeds
-  Result<std::string> ContentFor(const std::string& old) const;
+  Result<std::string> HostsContent(const std::string& old) const;
   std::optional<Failure> Check(const std::string& path, const std::string& content);
   // Keeps a copy of content that is about to get lost.
   std::optional<Failure> Rescue(const std::string& old);
@@ -90,10 +91,10 @@ class Delivery {
   std::string text_;
   std::vector<Instance> instances_;
   size_t held_ = 0;
-  bool is_new_ = false;                 // the text has not been delivered
-  TimePoint next_look_;                 // at the file
-  std::optional<std::string> written_;  // the last list that the file was seen to have
-  std::optional<std::string> rescued_;  // the last content of which there is a copy
+  bool is_new_ = false;            // the text has not been delivered
+  TimePoint next_look_;            // at the file
+  std::optional<size_t> written_;  // checksum of the last list that the file was seen to have
+  std::optional<size_t> rescued_;  // checksum of the last content of which there is a copy
   NumbersByBackend numbers_;
   std::optional<HaproxySocket> haproxy_;
   bool wants_command_ = false;

@@ -312,7 +312,7 @@ bool FeedTemplate::WriteBlock(const Block& block, const std::vector<Instance>& i
     for (size_t i = 0; i < times; ++i) {
       if (i > 0 && !take(section.separator)) return false;
       for (const Piece& piece : section.pieces) {
-        if (!take(piece.is_value() ? Write(piece, instances[i], warning) : piece.text))
+        if (!(piece.is_value() ? take(Write(piece, instances[i], warning)) : take(piece.text)))
           return false;
       }
     }

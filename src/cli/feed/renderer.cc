@@ -6,6 +6,7 @@
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/feed/delivery.h"
+#include "src/cli/feed/target_file.h"
 
 namespace muster::cli {
 namespace {
@@ -16,21 +17,29 @@ constexpr Duration kLongestBackoff = Duration::Seconds(60);
 
 }  // namespace
 
-Result<std::string> Renderer::Render(std::string input) {
+Result<std::optional<std::string>> Renderer::Render(std::string input) {
   const bool is_same = input == input_;
-  if (result_ && is_same && context_.clock.Now() < retry_at_) return *result_;
-  input_ = std::move(input);
-  const Result<std::string>& result = result_.emplace(Run());
-  backoff_ = is_same ? std::min(backoff_ * 2, kLongestBackoff) : kFirstBackoff;
-  retry_at_ = result.ok() ? TimePoint::Never() : context_.clock.Now() + backoff_;
-  return result;
+  std::optional<std::string> output;
+  if (!is_same || context_.clock.Now() >= retry_at_) {
+    input_ = std::move(input);
+    Result<std::string> result = CatchOutOfMemory([this] { return Run(); });
+    failure_ = result.error();
+    backoff_ = is_same ? std::min(backoff_ * 2, kLongestBackoff) : kFirstBackoff;
+    retry_at_ = result.ok() ? TimePoint::Never() : context_.clock.Now() + backoff_;
+    if (result.ok()) output = *std::move(result);
+  }
+  if (failure_) return *failure_;
+  return output;
 }
 
 Result<std::string> Renderer::Run() const {
   std::string output;
+  // The capacity doubles. From this start, it ends just above the limit instead of at up to twice
+  // it.
+  output.reserve((kRenderedBytesMax >> 10) + 128);
   const std::optional<int> exit_code =
       context_.process.RunShell({.text = command_,
-                                 .input = input_,
+                                 .input = input_.value_or(""),
                                  .limit = context_.WithinDeadline(CommandLimit(options_)),
                                  .output = &output,
                                  .output_max = kRenderedBytesMax});

@@ -11,7 +11,7 @@
 namespace muster::cli {
 
 // Runs the user's command for `muster feed exec:COMMAND`, which turns JSON into the text of the
-// output file. It caches the result to avoid needless runs, and retries failures with backoff.
+// output file. It avoids needless runs, and retries failures with backoff.
 // `context` and `options` must outlive this object.
 class Renderer {
  public:
@@ -19,8 +19,9 @@ class Renderer {
       : context_(context), options_(options), command_(std::move(command)) {}
 
   // Returns the output of the exec: command for `input`. The command is run again only if the input
-  // has changed, or if a retry is due.
-  Result<std::string> Render(std::string input);
+  // has changed, or if a retry is due. Returns nullopt if the last output is still valid, because
+  // that can be too large to keep a second copy.
+  Result<std::optional<std::string>> Render(std::string input);
 
  private:
   Result<std::string> Run() const;
@@ -28,8 +29,8 @@ class Renderer {
   Context& context_;
   const FeedOptions& options_;
   const std::string command_;
-  std::string input_;
-  std::optional<Result<std::string>> result_;  // the cached result for `input_`
+  std::optional<std::string> input_;  // of the last run
+  std::optional<Failure> failure_;    // of the last run
   Duration backoff_;
   TimePoint retry_at_ = TimePoint::Never();
 };

@@ -146,9 +146,7 @@ bool HasInheritedLock(const std::filesystem::path& path) {
   return false;
 }
 
-}  // namespace
-
-Result<std::optional<std::string>> ReadTarget(const std::string& path) {
+Result<std::optional<std::string>> ReadRegularFile(const std::string& path) {
   struct stat info {};
   if (stat(path.c_str(), &info) != 0) return std::optional<std::string>();
   // A new file would take the place of a device such as /dev/null, for all programs of this host.
@@ -169,6 +167,19 @@ Result<std::optional<std::string>> ReadTarget(const std::string& path) {
     if (text.size() > kTargetBytesMax) return TooLargeFile(path, text.size());
   }
   return std::optional<std::string>(std::move(text));
+}
+
+}  // namespace
+
+Failure FeedOutOfMemory() {
+  return {ExitCode::kError,
+          SystemError(ENOMEM).During("the feed has too little memory for a file of this size")};
+}
+
+size_t ChecksumOf(std::string_view text) { return std::hash<std::string_view>()(text); }
+
+Result<std::optional<std::string>> ReadTarget(const std::string& path) {
+  return CatchOutOfMemory([&path] { return ReadRegularFile(path); });
 }
 
 TargetLock::TargetLock(const std::string& path) {
@@ -222,14 +233,14 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
 }
 
 void SaveChecksum(const std::string& path, std::string_view text) {
-  const size_t checksum = std::hash<std::string_view>()(text);
+  const size_t checksum = ChecksumOf(text);
   setxattr(path.c_str(), kChecksumAttribute, &checksum, sizeof checksum, 0);
 }
 
 bool HasChecksum(const std::string& path, std::string_view text) {
   size_t checksum = 0;
   return getxattr(path.c_str(), kChecksumAttribute, &checksum, sizeof checksum) > 0 &&
-         checksum == std::hash<std::string_view>()(text);
+         checksum == ChecksumOf(text);
 }
 
 Result<std::string> KeepCopy(const std::string& path, std::string_view text) {

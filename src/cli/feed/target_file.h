@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <new>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,22 @@ namespace muster::cli {
 
 // The largest file that a feed reads or writes. Hosts files with block lists reach 100 MB.
 inline constexpr size_t kTargetBytesMax = size_t{256} << 20;
+
+Failure FeedOutOfMemory();
+
+// Returns the result of `step`, or a failure if memory runs out. A feed's files can be large enough
+// to exceed the memory limit of the process.
+template <typename Step>
+auto CatchOutOfMemory(const Step& step) -> decltype(step()) {
+  try {
+    return step();
+  } catch (const std::bad_alloc&) {
+    return FeedOutOfMemory();
+  }
+}
+
+// Identifies a text, so that a feed need not keep a copy in order to recognize it.
+size_t ChecksumOf(std::string_view text);
 
 // The content of a file that may be replaced. Unset: it does not exist.
 Result<std::optional<std::string>> ReadTarget(const std::string& path);

@@ -8,6 +8,8 @@
 
 #include <cstdlib>
 #include <ctime>
+#include <exception>
+#include <new>
 #include <string>
 #include <vector>
 
@@ -84,9 +86,10 @@ class TerminalHandover {
   bool is_lent_ = false;
 };
 
+// An exception must not unwind into the code of the parent.
 [[noreturn]] void BecomeShell(const ShellCommand& command, int input, int output,
                               const sigset_t& blocked,
-                              const runtime::ParentDeathSignal& death_signal) {
+                              const runtime::ParentDeathSignal& death_signal) noexcept {
   death_signal.SetTarget(-getpid());
   runtime::CloseOwnDescriptorsOnExec();
   dup2(input, STDIN_FILENO);
@@ -107,12 +110,14 @@ class TerminalHandover {
 
 struct ShellEnd {
   std::optional<int> exit_code;
-  int signal = 0;  // that was meant for this process
+  int signal = 0;                              // that was meant for this process
+  std::exception_ptr out_of_memory = nullptr;  // while its output was collected
 };
 
 // Takes what the pipe holds now. False: the command has printed too much.
-bool TakeOutput(const ShellCommand& command, int output) {
+bool TakeOutput(const ShellCommand& command, int output, ShellEnd* end) {
   if (output < 0) return true;
+  if (end->out_of_memory) return false;
   char buffer[64 * 1024];  // the size of a pipe
   // Keeps up with a fast writer, but returns in time for signals and the time limit.
   constexpr int kReadsMax = 256;
@@ -120,7 +125,12 @@ bool TakeOutput(const ShellCommand& command, int output) {
   for (int i = 0; i < kReadsMax && command.output->size() <= command.output_max; ++i) {
     const ssize_t size = read(output, buffer, sizeof buffer);
     if (size <= 0) break;
-    command.output->append(buffer, static_cast<size_t>(size));
+    try {
+      command.output->append(buffer, static_cast<size_t>(size));
+    } catch (const std::bad_alloc&) {
+      end->out_of_memory = std::current_exception();
+      return false;
+    }
     poll(&readable, 1, 1);
   }
   return command.output->size() <= command.output_max;
@@ -170,7 +180,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
     const int number = sigtimedwait(&awaited, nullptr, &kLookEvery);
     if (number > 0 && number != SIGCHLD) ask_to_end(end.signal = number);
     changed = waitpid(shell, &status, WNOHANG | WUNTRACED);
-    if (!TakeOutput(command, output) && kill_at.is_never()) ask_to_end(SIGTERM);
+    if (!TakeOutput(command, output, &end) && kill_at.is_never()) ask_to_end(SIGTERM);
     if (changed != 0) continue;
     const TimePoint now = runtime::MonotonicNow();
     if (now >= kill_at) groups.Kill();
@@ -229,6 +239,7 @@ std::optional<int> RunShellCommand(const ShellCommand& command) {
   death_signal.Release();
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (end.signal != 0) raise(end.signal);
+  if (end.out_of_memory) std::rethrow_exception(end.out_of_memory);
   return end.exit_code;
 }
 
