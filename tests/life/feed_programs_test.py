@@ -10,6 +10,7 @@ from rack import read
 from rack import stays
 from rack import until
 from rack import with_tolerance
+from tests.harness import timing
 
 LARGE = 60_000_000  # bytes
 
@@ -65,6 +66,19 @@ class FeedProgramTest(RackTest):
             self.assertNotEqual(code, 0, said)
             self.assertIn(message, said)
             self.assertEqual(read(self.file), "old")
+
+    @timing.test(limit=1)
+    def test_a_command_that_cannot_be_killed_does_not_block_the_feed(self):
+        self.addCleanup(self.host.kill_all)
+        self.file.write_text("old")
+        # The feed has no right to signal another user's process.
+        self.host.before = ["setpriv", "--bounding-set=-kill"]
+        feed = self.host.spawn(*self.host.command(
+            f"feed --service web --to {self.file} --once --exec-timeout 2s",
+            "exec:exec setpriv --reuid=65534 sleep 600"))
+        self.assertEqual(feed.wait(DEADLINE), 1)
+        self.assertIn("cannot kill the command's process", self.host.log())
+        self.assertEqual(read(self.file), "old")
 
     def test_a_file_of_60_mb_is_updated_within_256_mib(self):
         self.host.before = ["prlimit", f"--as={256 << 20}"]

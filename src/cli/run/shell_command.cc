@@ -6,6 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <exception>
@@ -28,6 +30,8 @@ namespace {
 constexpr int kNoShell = 126;
 // Between the signal that asks a command to end, and SIGKILL.
 constexpr Duration kTimeToEnd = Duration::Seconds(1);
+// After SIGKILL. It has no effect on a process of another user, such as sudo.
+constexpr Duration kTimeToDie = Duration::Seconds(2);
 constexpr timespec kLookEvery = {.tv_sec = 0, .tv_nsec = 50'000'000};
 
 // The end of the command, and the signals that would end this process.
@@ -157,12 +161,27 @@ void ReleaseOutput(int output) {
   close(output);
 }
 
+// Commands that outlived SIGKILL. They are reaped when a later command starts.
+std::vector<pid_t>& AbandonedShells() {
+  static std::vector<pid_t> shells;
+  return shells;
+}
+
+void Abandon(pid_t shell) {
+  AbandonedShells().push_back(shell);
+  dprintf(STDERR_FILENO,
+          "warning: cannot kill the command's process %d, which belongs to another user or is "
+          "blocked in the kernel; it keeps running\n",
+          shell);
+}
+
 ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int output,
                     const sigset_t& awaited) {
   runtime::ProcessGroups groups(shell, session);
   const TimePoint start = runtime::MonotonicNow();
   TimePoint slow_at = command.on_slow ? start + command.slow : TimePoint::Never();
   TimePoint kill_at = TimePoint::Never();
+  TimePoint give_up_at = TimePoint::Never();
   const auto ask_to_end = [&](int number) {
     DeferAlarm();
     if (getpgid(shell) == getpgrp()) kill(shell, number);  // it has no group of its own yet
@@ -183,7 +202,14 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
     if (!TakeOutput(command, output, &end) && kill_at.is_never()) ask_to_end(SIGTERM);
     if (changed != 0) continue;
     const TimePoint now = runtime::MonotonicNow();
-    if (now >= kill_at) groups.Kill();
+    if (now >= give_up_at) {
+      Abandon(shell);
+      break;
+    }
+    if (now >= kill_at) {
+      groups.Kill();
+      give_up_at = std::min(give_up_at, now + kTimeToDie);
+    }
     if (kill_at.is_never() && now - start >= command.limit) ask_to_end(SIGTERM);
     if (kill_at.is_never() && now >= slow_at) {
       slow_at = TimePoint::Never();
@@ -206,6 +232,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
 }  // namespace
 
 std::optional<int> RunShellCommand(const ShellCommand& command) {
+  std::erase_if(AbandonedShells(), [](pid_t old) { return waitpid(old, nullptr, WNOHANG) != 0; });
   runtime::ParentDeathSignal death_signal;
   if (death_signal.Open(SIGKILL) != 0) return kNoShell;
   const int input = runtime::OpenMemoryFile(command.input);
