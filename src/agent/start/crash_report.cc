@@ -121,9 +121,9 @@ int ReadBuildId(dl_phdr_info* program, size_t, void*) {
     if (segment.p_type != PT_NOTE) continue;
     const size_t alignment = std::max<size_t>(segment.p_align, 4);
     const auto aligned = [&](size_t size) { return (size + alignment - 1) & ~(alignment - 1); };
+    const uintptr_t address = program->dlpi_addr + segment.p_vaddr;
     // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as integers
-    const auto* const notes =
-        reinterpret_cast<const uint8_t*>(program->dlpi_addr + segment.p_vaddr);
+    const auto* const notes = reinterpret_cast<const uint8_t*>(address);
     for (size_t at = 0; at + sizeof(ElfW(Nhdr)) <= segment.p_memsz;) {
       ElfW(Nhdr) note;
       std::memcpy(&note, notes + at, sizeof note);
@@ -169,7 +169,8 @@ int Locate(dl_phdr_info* module, size_t, void* data) {
 void TakeFrame(const char* data, size_t size) {
   const std::string_view line(data, size);
   const size_t at = line.find("0x");
-  if (!line.starts_with("    @") || at == line.npos || frame_count == kFramesMax) return;
+  if (!line.starts_with("    @") || at == std::string_view::npos || frame_count == kFramesMax)
+    return;
   std::from_chars(data + at + 2, data + size, frames[frame_count++], 16);
 }
 
