@@ -558,6 +558,7 @@ void RunningAgent::SaveIdentity(std::function<void(const absl::Status&)> saved) 
 
 void RunningAgent::HandOverApi(Lifecycle::Then then) {
   member_.queries().Suspend("its agent is restarting");
+  handlers_->NoteRestart();
   handlers_->Stop([] {});
   server_->HandOver([this, then = std::move(then)](const api::Server::Sockets& sockets) {
     handover_.api = sockets.unix_socket;

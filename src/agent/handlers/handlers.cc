@@ -202,7 +202,7 @@ std::unique_ptr<api::EventReader> Handlers::CloseReader(Handler& handler) {
 }
 
 void Handlers::Stop(std::function<void()> stopped) {
-  ConfirmRequests();
+  ConfirmRequests("handler.stop");
   const bool is_of_operator =
       std::ranges::none_of(handlers_, [](const auto& each) { return each->asked != Asked::kNo; });
   for (const auto& handler : handlers_) {
@@ -243,10 +243,10 @@ void Handlers::ForgetRequests() {
   for (const auto& handler : handlers_) handler->asked = Asked::kNo;
 }
 
-void Handlers::ConfirmRequests() {
+void Handlers::ConfirmRequests(const char* log_event) {
   for (const auto& handler : handlers_) {
     if (handler->asked != Asked::kYes || !handler->event) continue;
-    LOG(INFO) << HandlerLine("handler.stop", handler->settings)
+    LOG(INFO) << HandlerLine(log_event, handler->settings)
                      .Add("id", handler->event->place.ToString())
                      .Add("detail",
                           "the handler stopped or restarted the agent, so its event counts as "
@@ -260,7 +260,7 @@ void Handlers::ConfirmRequests() {
 void Handlers::NoteSignal(pid_t process, std::function<void()> noted) {
   is_ending_ = true;
   const bool is_of_handler = NoteRequest(process);
-  ConfirmRequests();
+  ConfirmRequests("handler.stop");
   for (const auto& handler : handlers_) {
     if (handler->asked == Asked::kNo) TakeBackTry(*handler);
   }

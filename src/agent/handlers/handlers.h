@@ -65,6 +65,8 @@ class Handlers {
   bool NoteRequest(pid_t process);
   // That restart was refused.
   void ForgetRequests();
+  // Call it before the Stop() of a restart, so that the log tells it from a shutdown.
+  void NoteRestart() { ConfirmRequests("handler.restart"); }
   // `process` has sent a signal that ends the agent, perhaps without a Stop(). `noted` runs when
   // the process may exit, maybe within the call.
   void NoteSignal(pid_t process, std::function<void()> noted);
@@ -121,7 +123,7 @@ class Handlers {
   void HandleEnd(Handler& handler, const runtime::ProgramRun::Result& result);
   void TellIfStopped();
   // Marks the events of the handlers that have requested a stop or restart as handled.
-  void ConfirmRequests();
+  void ConfirmRequests(const char* log_event);
   void Confirm(Handler& handler, const Sequence& place);
 
   uv_loop_t* loop_;
