@@ -4,6 +4,7 @@ import fcntl
 import os
 import select
 import signal
+import socket
 import subprocess
 
 from programs_test import AS_NOBODY
@@ -160,6 +161,39 @@ class ProcessTreesTest(RackTest):
         until(self.signals, ["SIGHUP"])
         os.kill(reaper, signal.SIGTERM)
         assert self.finish(runner, "SIGHUP", "SIGTERM") == 0
+
+    def test_a_stop_request_does_not_repeat_a_stop_signal_to_the_reaper(self):
+        runner = self.start("exec ./serve")
+        os.kill(int(*children(runner.pid)), signal.SIGTERM)
+        until(self.signals, ["SIGTERM"])
+        runner.terminate()
+        assert self.finish(runner, "SIGTERM") == 0
+
+    def test_the_reaper_does_not_repeat_a_stop_signal_to_a_server_with_an_open_request(self):
+        write(f"{self.work}/serve", f"#!{PYTHON} -S\n" + SERVER.replace(
+            "while listener", "client = listener.accept()\nos.mknod('accepted')\nwhile listener"),
+            0o755)
+        runner = run(self.host, "--check none", "sh", "-c", f"cd {self.work}; exec ./serve")
+        server = self.pid("server")
+        with self.host.entered():
+            self.enterContext(socket.create_connection((self.host.ip, 8080)))
+        until(lambda: os.path.exists(f"{self.work}/accepted"))
+        os.kill(server, signal.SIGTERM)
+        until(self.signals, ["SIGTERM"])
+        os.kill(int(*children(runner.pid)), signal.SIGTERM)
+        assert self.finish(runner, "SIGTERM") == 0
+
+    def test_a_suspended_process_group_is_not_suspended_again_when_it_continues(self):
+        write(f"{self.work}/serve", f"#!{PYTHON} -S\n" + SERVER.replace(
+            "signal.SIGQUIT, signal.SIGHUP", "signal.SIGTSTP, signal.SIGHUP"), 0o755)
+        in_own_group = [PYTHON, "-c", "import os, sys; os.setpgrp(); os.execv(sys.argv[1], "
+                        "sys.argv[1:])"]
+        runner = self.start("exec ./serve", before=in_own_group)
+        os.killpg(runner.pid, signal.SIGTSTP)
+        os.waitid(os.P_PID, runner.pid, os.WSTOPPED)
+        until(self.signals, ["SIGTSTP"])  # SIGCONT would discard it while it is pending
+        os.killpg(runner.pid, signal.SIGCONT)
+        assert self.finish(runner, "SIGTSTP") == 0
 
     def test_the_reaper_does_not_repeat_a_signal_to_the_process_group(self):
         runner = self.start("exec ./serve", "--drain 1h", before=["setsid"])

@@ -156,6 +156,7 @@ class Reaper {
         if (stop_signals_.empty()) has_stopped_itself_ = sender == command_;
         stop_signals_.insert(number);
       }
+      if (number == SIGCONT) DropSuspensions();
       // A signal from the terminal goes to the whole process group.
       if (info.ssi_code == SI_KERNEL || held_.size() == kHeldSignalsMax) continue;
       const TimePoint now = MonotonicNow();
@@ -175,12 +176,31 @@ class Reaper {
     std::erase_if(held_, [signal](const HeldSignal& held) { return held.number == signal; });
   }
 
+  // These signals suspend `muster run`, so it cannot report that it has received them too.
+  void DropSuspensions() {
+    std::erase_if(held_, [](const HeldSignal& held) {
+      return held.number == SIGTSTP || held.number == SIGTTIN || held.number == SIGTTOU;
+    });
+  }
+
+  // A server that has connections but no listener is already stopping.
+  bool IsFinishingRequests() const {
+    const ProcessTrees trees = Snapshot();
+    return std::ranges::none_of(trees, &ProcessTree::HasListener) &&
+           std::ranges::any_of(trees, [](const ProcessTree& tree) {
+             return tree.Any(
+                 [](const ProcessTree& each) { return each.port != ProcessTree::PortUse::kNone; });
+           });
+  }
+
   void RelayHeldSignal(int signal) {
     const auto held = std::ranges::find(held_, signal, &HeldSignal::number);
     if (held == held_.end() || !held->is_reported) return;
     held_.erase(held);
     if (stop_signals_.erase(signal) != 0) has_stopped_itself_ = false;
-    Forward(signal);
+    if (stop_ || signal != app_.stop_signal) return Forward(signal);
+    // A second stop signal could abort the open requests, so this counts as the stop.
+    BeginStop(IsFinishingRequests() ? Cause::kGroupSignal : Cause::kRequest, signal);
   }
 
   void Reap() {
