@@ -80,6 +80,16 @@ class FeedProgramTest(RackTest):
         self.assertIn("cannot kill the command's process", self.host.log())
         self.assertEqual(read(self.file), "old")
 
+    def test_a_command_that_cannot_be_killed_is_not_started_again(self):
+        self.addCleanup(self.host.kill_all)
+        self.host.before = ["setpriv", "--bounding-set=-kill"]
+        starts = self.folder / "starts"
+        self.host.spawn(*self.host.command(
+            f"feed nginx --service web --to {self.file} --exec-timeout 1s --exec",
+            f"echo >>{starts}; exec setpriv --reuid=65534 sleep 600"))
+        until(lambda: "not starting the command" in self.host.log())
+        self.assertEqual(read(starts), "\n")
+
     def test_a_file_of_60_mb_is_updated_within_256_mib(self):
         self.host.before = ["prlimit", f"--as={256 << 20}"]
         template = self.folder / "large.template"

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <exception>
+#include <map>
 #include <new>
 #include <string>
 #include <vector>
@@ -161,14 +162,26 @@ void ReleaseOutput(int output) {
   close(output);
 }
 
-// Commands that outlived SIGKILL. They are reaped when a later command starts.
-std::vector<pid_t>& AbandonedShells() {
-  static std::vector<pid_t> shells;
+// The processes that outlived SIGKILL, by their command. They are reaped at its next start.
+std::map<std::string, pid_t>& AbandonedShells() {
+  static std::map<std::string, pid_t> shells;
   return shells;
 }
 
-void Abandon(pid_t shell) {
-  AbandonedShells().push_back(shell);
+bool IsStillRunning(const ShellCommand& command) {
+  const auto old = AbandonedShells().find(command.text);
+  if (old == AbandonedShells().end()) return false;
+  if (waitpid(old->second, nullptr, WNOHANG) != 0) {
+    AbandonedShells().erase(old);
+    return false;
+  }
+  dprintf(STDERR_FILENO, "warning: not starting the command, because its process %d still runs\n",
+          old->second);
+  return true;
+}
+
+void Abandon(const ShellCommand& command, pid_t shell) {
+  AbandonedShells()[command.text] = shell;
   dprintf(STDERR_FILENO,
           "warning: cannot kill the command's process %d, which belongs to another user or is "
           "blocked in the kernel; it keeps running\n",
@@ -203,7 +216,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
     if (changed != 0) continue;
     const TimePoint now = runtime::MonotonicNow();
     if (now >= give_up_at) {
-      Abandon(shell);
+      Abandon(command, shell);
       break;
     }
     if (now >= kill_at) {
@@ -232,7 +245,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
 }  // namespace
 
 std::optional<int> RunShellCommand(const ShellCommand& command) {
-  std::erase_if(AbandonedShells(), [](pid_t old) { return waitpid(old, nullptr, WNOHANG) != 0; });
+  if (IsStillRunning(command)) return std::nullopt;
   runtime::ParentDeathSignal death_signal;
   if (death_signal.Open(SIGKILL) != 0) return kNoShell;
   const int input = runtime::OpenMemoryFile(command.input);
