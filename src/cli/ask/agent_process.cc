@@ -66,7 +66,9 @@ bool DescendsFromInit(pid_t process) {
 bool MayEndContainer(pid_t agent) {
   std::string init;
   std::ifstream("/proc/1/comm") >> init;
-  return init != "systemd" && DescendsFromInit(agent) && !DescendsFromInit(getpid());
+  const bool outlives_children =
+      init == "systemd" || init == "supervisord" || init == "sleep" || init == "tail";
+  return !outlives_children && DescendsFromInit(agent) && !DescendsFromInit(getpid());
 }
 
 // Returns 0 if the process is outside this PID namespace, and -1 after an error.
