@@ -62,6 +62,11 @@ bool IsSearching(const Facts& facts) {
   if (rows.were_at_start && MayRecordsBeAlive(facts) && facts.now - rows.since < facts.tolerance) {
     return true;
   }
+  // A deferred join prolongs the search. A later one must not disrupt a host that serves alone.
+  if (!facts.own.deferred_at.is_never() &&
+      facts.uptime() - (facts.now - facts.own.deferred_at) < facts.tolerance) {
+    return true;
+  }
   return facts.uptime() < facts.tolerance &&
          (facts.join == core::JoinState::kJoining || rows.is_first_look ||
           (IsDatastoreUntested(facts) && rows.error.ok()));
