@@ -1,6 +1,8 @@
 """The start script of a host whose name still belongs to an unresponsive member."""
 
 import concurrent.futures
+import json
+import subprocess
 
 from rack import DEADLINE
 from rack import RackTest
@@ -24,14 +26,17 @@ class ReplacementTest(RackTest):
                  "status --check", "ping n1", "send hello --wait 2",
                  f"feed nginx --service web --to {servers} --once"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            services = pool.submit(new.ask, "GET", "/v1/services")
+            services = pool.submit(subprocess.check_output, [
+                "curl", "-sS", f"-m{DEADLINE}", "--unix-socket", new.socket,
+                "http://muster/v1/services"])
             commands = {line: new.spawn(*new.command(line)) for line in lines}
             until(lambda: new.log().count("waiting: this agent's name is held"), len(lines))
             new.says("members --timeout 2s", 0, "has not joined")
+            new.says("status --all --timeout 2s", 0, "has not joined")
             new.says("wait --for count>=2 --timeout 1s", 4)
             new.succeeds("status")
             peer.succeeds(f"force-leave {old.name} --evict")
-            self.assertEqual(len(services.result(DEADLINE)["services"]), 1)
+            self.assertEqual(len(json.loads(services.result(DEADLINE))["services"]), 1)
         self.assertEqual({line: each.wait(DEADLINE) for line, each in commands.items()},
                          dict.fromkeys(lines, 0))
         self.assertIn(f"{peer.ip}:8080", read(servers))

@@ -172,7 +172,8 @@ void Transfer::Prepare(const ClientTarget& target) {
   add("Expect:");  // no round trip before a large body
   if (!target.token.empty()) add("Authorization: Bearer " + target.token);
   if (!target.last_event_id.empty()) add("Last-Event-ID: " + target.last_event_id);
-  if (target.retries) add("Muster-Retry: 1");
+  // With either value, an agent that is waiting for its name does not delay the request.
+  add(target.retries ? "Muster-Retry: 1" : "Muster-Retry: 0");
   if (timeout_ < kTimeoutSentMax) {
     add(absl::StrCat("Muster-Timeout: ", std::max<int64_t>(timeout_.millis(), 1), "ms"));
   }

@@ -75,7 +75,16 @@ void Call::Conclude(Outcome outcome) {
 absl::Status Call::ReadTimeout() {
   constexpr Duration kTimeForAnswer = Duration::Millis(500);
   const std::string& text = request().timeout;
-  if (text.empty()) return absl::OkStatus();
+  if (text.empty()) {
+    // The client libraries give up after 10 s, and send nothing that identifies them. curl and
+    // wget, which start scripts use, are known to wait much longer.
+    constexpr Duration kDefaultHoldMax = Duration::Seconds(9);
+    const std::string& client = request().user_agent;
+    if (needs_.name && !client.starts_with("curl/") && !client.starts_with("Wget")) {
+      hold_until_ = context_.backend.now() + kDefaultHoldMax;
+    }
+    return absl::OkStatus();
+  }
   Duration timeout;
   if (!ParseDuration(text, &timeout)) {
     return Error(errors::kBadParameter,

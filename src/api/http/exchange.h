@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -42,7 +43,8 @@ struct Request {
   std::string body;
   int process = 0;           // of the client, on a unix socket; 0: unknown
   std::string timeout = {};  // Muster-Timeout
-  bool retries = false;      // Muster-Retry: 1
+  std::string user_agent = {};
+  std::optional<bool> retries = {};  // Muster-Retry: 1 or 0
 };
 
 // One complete answer. Empty header fields are not sent.

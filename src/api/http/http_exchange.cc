@@ -199,7 +199,8 @@ MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version
   request_.if_none_match = Header("If-None-Match");
   request_.last_event_id = Header("Last-Event-ID");
   request_.timeout = Header("Muster-Timeout");
-  request_.retries = Header("Muster-Retry") == "1";
+  request_.user_agent = Header("User-Agent");
+  if (!Header("Muster-Retry").empty()) request_.retries = Header("Muster-Retry") == "1";
   is_chunked_ = version != "HTTP/1.0";
   const Fields fields = ReadFields(connection_, method, version);
   const size_t bytes = request_.method.size() + request_.target.size() + fields.bytes;

@@ -76,16 +76,16 @@ bool NeedsPeers(const Route& route, const RequestTarget& target) {
          handler == CheckReachability || handler == DoForceLeave || handler == ChangeKeys;
 }
 
-// A blocking read has its own time limit, and a client that retries does its own waiting.
+// A blocking read has its own time limit, and a client with Muster-Retry does its own waiting.
 Needs NeedsOf(const Route& route, const RequestTarget& target, const Request& request) {
-  return {ListOf(route, target),
-          NeedsPeers(route, target) && target.Find("wait") == nullptr && !request.retries};
+  const bool waits_itself = target.Find("wait") != nullptr || request.retries.has_value();
+  return {ListOf(route, target), NeedsPeers(route, target) && !waits_itself};
 }
 
 // A client that retries can also wait for agreement or for receipts. The agent cannot delay those
 // requests itself, because the status must stay available, and events must keep their order.
 bool MustRetry(const Backend& backend, const Route& route, const Call& call) {
-  if (!call.request().retries) return false;
+  if (!call.request().retries.value_or(false)) return false;
   const bool may_wait = route.handler == ShowStatus || route.handler == SendUserEvent;
   return (NeedsPeers(route, call.target()) || (may_wait && IsLong(call.request()))) &&
          AwaitsName(backend.facts());

@@ -124,8 +124,11 @@ Duration TimeForRequest(const Context& context, Duration limit) {
 // out, the last request accepts whatever the agent knows.
 absl::StatusOr<api::Response> RetryUntilNameIsFree(
     Context& context, const std::function<absl::StatusOr<api::Response>()>& request) {
-  const TimePoint end =
-      context.clock.Now() + context.WithinDeadline(context.TimeoutOr(Context::kBusyPeerTimeout));
+  // All requests of a command share its --timeout. The deadline can be later, as for a query.
+  const Duration limit = context.timeout_given
+                             ? std::max(context.timeout - context.name_wait, Duration::Zero())
+                             : Context::kBusyPeerTimeout;
+  const TimePoint end = context.clock.Now() + context.WithinDeadline(limit);
   for (bool is_first = true;; is_first = false) {
     const TimePoint start = context.clock.Now();
     const bool retries = start + kLookForAgent * 2 < end;

@@ -21,16 +21,21 @@ class NameWaitTest : public testing::Test, protected ServiceHarness {
   }
 
   void EndDeferral() { backend.status_view.own.deferred_at = TimePoint::Never(); }
-  ExchangePtr Retrying(const std::string& method, const std::string& target) {
+  ExchangePtr Retrying(const std::string& method, const std::string& target, bool retries = true) {
     auto exchange = std::make_shared<FakeExchange>(method, target);
-    exchange->sent.retries = true;
+    exchange->sent.retries = retries;
+    return Send(exchange);
+  }
+  ExchangePtr GetAs(const std::string& user_agent, const std::string& target) {
+    auto exchange = std::make_shared<FakeExchange>("GET", target);
+    exchange->sent.user_agent = user_agent;
     return Send(exchange);
   }
   ExchangePtr Join() { return Call("POST", "/v1/join", R"({"addresses":["10.0.0.7"]})"); }
 };
 
 TEST_F(NameWaitTest, AReadWaitsForTheNameAndThenForItsList) {
-  const auto services = Get("/v1/services");
+  const auto services = GetAs("curl/7.88.1", "/v1/services");
   Advance(kTolerance);
   EXPECT_FALSE(services->answered());
   EndDeferral();
@@ -45,7 +50,7 @@ TEST_F(NameWaitTest, AReadWaitsForTheNameAndThenForItsList) {
 }
 
 TEST_F(NameWaitTest, TheWaitEndsIfTheMemberNeverFails) {
-  const auto members = Get("/v1/members");
+  const auto members = GetAs("Wget/1.21.3", "/v1/members");
   const auto join = Join();
   Advance(kTolerance * 3 - Duration::Seconds(1));
   EXPECT_FALSE(members->answered() || join->answered());
@@ -76,6 +81,43 @@ TEST_F(NameWaitTest, TheTimeoutOfTheClientHolds) {
   EXPECT_FALSE(members->answered() || join->answered());
   Advance(Duration::Millis(600));
   EXPECT_TRUE(members->answered() && join->answered());
+}
+
+TEST_F(NameWaitTest, TheClientLibrariesGetAResponseBeforeTheirTimeout) {
+  const auto calls = {GetAs("", "/v1/members"), GetAs("Go-http-client/1.1", "/v1/retained"),
+                      GetAs("Mozilla/5.0", "/v1/services")};
+  Advance(Duration::Seconds(8));
+  for (const ExchangePtr& each : calls) EXPECT_FALSE(each->answered());
+  Advance(Duration::Millis(1200));
+  for (const ExchangePtr& each : calls) {
+    ASSERT_EQ(each->status(), 200);
+    EXPECT_TRUE(each->body().contains("warning"));
+  }
+}
+
+TEST_F(NameWaitTest, TheLastAttemptOfAClientIsNeitherDelayedNorRejected) {
+  const auto members = Retrying("GET", "/v1/members", /*retries=*/false);
+  ASSERT_EQ(members->status(), 200);
+  EXPECT_TRUE(members->body().contains("warning"));
+}
+
+TEST_F(NameWaitTest, AJoinRequestKeepsANewAgentFromConcludingThatItIsAlone) {
+  backend.more_facts.dials_seeds = false;
+  Advance(kTolerance);
+  EXPECT_EQ(StateOf(backend.facts()), standing::State::kSearching);
+  EXPECT_EQ(Retrying("GET", "/v1/services")->status(), 503);
+  Advance(kTolerance * 2);
+  const auto services = Retrying("GET", "/v1/services");
+  ASSERT_EQ(services->status(), 200);
+  EXPECT_TRUE(services->body().contains("warning"));
+}
+
+TEST_F(NameWaitTest, ALateJoinRequestDoesNotDisruptAnAgentThatIsAlone) {
+  backend.more_facts.dials_seeds = false;
+  Advance(kTolerance);
+  backend.status_view.own.deferred_at = backend.now();
+  EXPECT_EQ(StateOf(backend.facts()), standing::State::kAlone);
+  EXPECT_EQ(Retrying("GET", "/v1/services")->status(), 200);
 }
 
 TEST_F(NameWaitTest, AJoinOutlastsItsUsualLimit) {

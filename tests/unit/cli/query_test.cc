@@ -95,6 +95,19 @@ TEST_F(QueryTest, TheRequestHasAllChoicesAndTheCommandWaitsLonger) {
   EXPECT_EQ(Typed({"status"}).command.overtime(), Duration::Zero());
 }
 
+TEST_F(QueryTest, AllRequestsShareTheTimeoutWhileTheAgentWaitsForItsName) {
+  const Reply held{
+      .status = 503,
+      .body = R"({"error":{"code":"unavailable","cause":"peer_busy","message":"name is held"}})"};
+  for (int i = 0; i < 30; ++i) agent_.On("GET /v1/members", held);
+  agent_.On("GET /v1/members", MembersJson(1, ThreeMembers()));
+  agent_.On("STREAM /v1/queries", held);
+  const TimePoint start = clock_.Now();
+  EXPECT_NE(Run("query v --member 10.0.1.11 --timeout 5s"), ExitCode::kOk);
+  EXPECT_GT(clock_.Now() - start, Duration::Seconds(4)) << err_;
+  EXPECT_LE(clock_.Now() - start, Duration::Seconds(5));
+}
+
 TEST_F(QueryTest, StandardInputIsSentByteForByteUpToTheLimit) {
   Script({Answered("a", "")});
   process_.input = std::string(api::kQueryBytesMax, '\xff');
