@@ -5,7 +5,9 @@ import dataclasses
 import http.client
 import json
 import os
+import re
 import shlex
+import signal
 import socket
 import subprocess
 import threading
@@ -18,9 +20,27 @@ DEADLINE = 120  # seconds; it only detects a hang, so load must not be able to r
 LOG_LINES = 15  # of each host, in a report
 WEB_SERVER = str(Path(__file__).resolve().parents[1] / "e2e/harness/web_server.py")
 
+CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV,
+                 signal.SIGSYS, signal.SIGTRAP)
+# The first line of a sanitizer's report, or of the agent's own crash report.
+CRASH_REPORT = re.compile(r"^.*(?:(?:ERROR|WARNING): \w+Sanitizer|:\d+: runtime error: "
+                          r"|event\W+agent\.crashed)", re.MULTILINE)
+CRASH_REPORT_BYTES = 8000
+
 
 class Failure(AssertionError):
     """A test or a benchmark cannot go on."""
+
+
+class SafetyFailure(Failure):
+    """A crash, a sanitizer report, or a forbidden loss or duplicate. It is never retried."""
+
+
+def check_for_crash(name: str, exit_code: int | None, output: str) -> None:
+    if report := CRASH_REPORT.search(output):
+        raise SafetyFailure(f"{name} has crashed:\n{output[report.start():][:CRASH_REPORT_BYTES]}")
+    if exit_code and -exit_code in CRASH_SIGNALS:
+        raise SafetyFailure(f"{name} has crashed with {signal.Signals(-exit_code).name}")
 
 
 def wait_for(find_fault: Callable[[], object]) -> None:
@@ -74,6 +94,7 @@ class AgentHost:
         self.environment = clean_environment()
         self.directory: Path | None = None  # the working directory of its programs
         self.processes: list[subprocess.Popen[bytes]] = []
+        self.may_crash = False  # for a test that crashes one of the processes on purpose
         self.final_log: str | None = None  # from close() on, because the file may then be removed
         REPORTED.hosts.append(self)
 
@@ -88,11 +109,18 @@ class AgentHost:
         return process
 
     def close(self) -> None:
-        """Kills all its processes."""
+        """Kills all its processes. Fails if one of them has crashed."""
         for process in reversed(self.processes):
             process.kill()
             process.wait()
         self.final_log = self.log()
+        self.check_for_crashes()
+
+    def check_for_crashes(self) -> None:
+        if not self.may_crash:
+            check_for_crash(f"a process of {self.name}", None, self.log())
+            for process in self.processes:
+                check_for_crash(str(process.args), process.poll(), "")
 
     def log(self) -> str:
         try:
@@ -122,6 +150,7 @@ class AgentHost:
     def why_not(self, health: str) -> str:
         """`health` is "live" or "ready". The result is empty if the agent says that it is."""
         if self.agent.poll() is not None:
+            self.check_for_crashes()
             raise Failure(f"{self.name} has ended:\n{self.end_of_log()}")
         try:
             answer = self.ask("GET", f"/v1/health/{health}", expected=(200, 503))
@@ -136,6 +165,7 @@ class AgentHost:
     def stop(self) -> None:
         self.agent.terminate()
         if code := self.agent.wait(DEADLINE):
+            self.check_for_crashes()
             raise Failure(f"{self.name} has stopped with exit code {code}")
 
     # ---- its API ----
@@ -170,6 +200,8 @@ class AgentHost:
                               input=stdin or None, stdin=None if stdin else subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=2 * DEADLINE)
+        if not self.may_crash:
+            check_for_crash(f"{self.name}: muster {line}", done.returncode, done.stdout)
         return done.returncode, done.stdout
 
     def succeeds(self, line: str, *words: str) -> None:

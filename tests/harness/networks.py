@@ -20,11 +20,12 @@ def isolate(environment: Callable[[], dict[str, str]]) -> None:
     """Starts this script again under ISOLATED, and returns only there. Needs root.
 
     `environment` is called before, so it can build and download. The script gets only its result,
-    and the variables of the test runner.
+    and the variables of the test runner and the sanitizers.
     """
     if IS_ISOLATED not in os.environ:
         options = {name: value for name, value in os.environ.items()
-                   if name.startswith(("TEST_", "TESTBRIDGE_", "XML_OUTPUT_FILE"))}
+                   if name.startswith(("TEST_", "TESTBRIDGE_", "XML_OUTPUT_FILE"))
+                   or name.endswith("SAN_OPTIONS")}
         os.execvpe(ISOLATED[0], [*ISOLATED, os.path.abspath(sys.argv[0]), *sys.argv[1:]],
                    {**options, **environment(), IS_ISOLATED: "1"})
 

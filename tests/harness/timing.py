@@ -7,6 +7,11 @@
 
 `limit` is the longest stall, in seconds, that the test tolerates. If the test also depends on the
 speed of a disk, `disk` names a directory on that disk.
+
+A crash is never retried. Neither is an assertion that no stall can excuse:
+
+    with timing.never_retried():
+        self.assertEqual(received, sent)
 """
 
 import contextlib
@@ -19,11 +24,11 @@ import tempfile
 import threading
 import time
 import unittest
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any, TypeVar
 
-from tests.harness.agents import REPORTED, Failure
+from tests.harness.agents import REPORTED, Failure, SafetyFailure
 
 ATTEMPTS = 3
 PERIOD = 0.2  # seconds between two measurements
@@ -105,6 +110,15 @@ def blame_machine(longest: float) -> str:
             "so this failure is caused by the machine")
 
 
+@contextlib.contextmanager
+def never_retried() -> Iterator[None]:
+    """For assertions about lost, duplicated or reordered data. Wait for the data before them."""
+    try:
+        yield
+    except AssertionError as error:
+        raise SafetyFailure(str(error)) from error
+
+
 def run(name: str, attempt: Callable[[], Value], limit: float, disk: str = "") -> Value:
     """Returns the result of `attempt`, which must start from scratch and clean up after itself."""
     thread = threading.get_native_id()
@@ -116,7 +130,7 @@ def run(name: str, attempt: Callable[[], Value], limit: float, disk: str = "") -
         meter.start()
         try:
             return attempt()
-        except unittest.SkipTest:
+        except (unittest.SkipTest, SafetyFailure):
             raise
         except Exception as error:
             stalls.append(meter.longest())

@@ -6,6 +6,7 @@ import os
 import signal
 import subprocess
 import sys
+import tempfile
 import threading
 import unittest
 from collections.abc import Iterable, Iterator
@@ -53,6 +54,33 @@ class RetryTest(unittest.TestCase):
                          " stall: 2.3 s), so this failure is caused by the machine")
         self.assertEqual(str(caught.exception.__cause__), "too late")
 
+    def test_a_lost_event_is_final_even_during_a_stall(self) -> None:
+        def attempt() -> None:
+            with timing.never_retried():
+                self.assertEqual([1, 3], [1, 2, 3])
+
+        with stalls_of(9) as printed, self.assertRaises(agents.SafetyFailure):
+            timing.run("t", attempt, limit=1)
+        self.assertEqual(printed.getvalue(), "")
+
+    def test_a_crash_in_the_first_attempt_fails_the_case(self) -> None:
+        scripts = ["kill -ABRT $$", "true"]
+
+        class Case(unittest.TestCase):
+            def setUp(self) -> None:
+                folder = self.enterContext(tempfile.TemporaryDirectory())
+                self.host = agents.AgentHost("unused", "n1", f"{folder}/n1")
+                self.addCleanup(self.host.close)
+
+            @timing.test(limit=1)
+            def runTest(self) -> None:
+                process = self.host.spawn("sh", "-c", f"ulimit -c 0; {scripts.pop(0)}")
+                self.assertEqual(process.wait(), 0)
+
+        with stalls_of(2) as printed:
+            self.assertEqual(suites.run(unittest.TestSuite([Case()])), 1)
+        self.assertIn("has crashed with SIGABRT", printed.getvalue())
+
     def test_each_attempt_of_a_case_starts_from_scratch(self) -> None:
         calls: list[str] = []
 
@@ -76,6 +104,21 @@ class RetryTest(unittest.TestCase):
                 self.assertEqual(suites.run(suite), 0, printed.getvalue())
             self.assertEqual(calls, ["setUp", "test", "tearDown", "cleanup"] * 2)
             self.assertRegex(printed.getvalue(), r"(?m)^RETRY \S+runTest: ")
+
+
+class CrashReportTest(unittest.TestCase):
+    def test_each_kind_of_report_in_a_log_is_a_crash(self) -> None:
+        for line in ("==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x60",
+                     "==7==ERROR: LeakSanitizer: detected memory leaks",
+                     "WARNING: ThreadSanitizer: data race (pid=7)",
+                     "src/base/time.h:40:7: runtime error: signed integer overflow",
+                     "level=error event=agent.crashed version=1.1.0 signal=SIGABRT",
+                     '{"level":"error","event":"agent.crashed","signal":"SIGABRT"}'):
+            with self.subTest(line), self.assertRaises(agents.SafetyFailure):
+                agents.check_for_crash("n1", 0, f"started\n{line}\n")
+
+    def test_a_kill_and_an_error_are_no_crash(self) -> None:
+        self.assertIsNone(agents.check_for_crash("n1", -signal.SIGKILL, "error: no agent"))
 
 
 class MeterTest(unittest.TestCase):

@@ -47,6 +47,10 @@ def open_files(pid):
 class CrashTest(RackTest):
     """A report has a time limit, so the tests that read one are timing tests."""
 
+    def setUp(self):
+        super().setUp()
+        self.rack.may_crash = True
+
     def add(self, *flags):
         host = self.rack.add(*flags)
         host.before = ["prlimit", "--core=0", "--stack=8388608"]

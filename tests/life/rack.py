@@ -67,7 +67,7 @@ class Host(agents.AgentHost):
         self.ip = f"10.22.0.{number}"
         self._network = switches.Network(rack.bridge, self.name, self.ip)
         self.network, self.namespace = self._network.name, list(self._network.words)
-        self.processes = rack.processes
+        self.processes, self.may_crash = rack.processes, rack.may_crash
 
     # ---- the machine ----
 
@@ -197,6 +197,7 @@ class Rack:
         self.switch = os.path.basename(self.folder)
         self.program = f"{self.folder}/muster"
         self.hosts, self.processes, self.diary = [], [], diary
+        self.may_crash = False  # see AgentHost; set it before adding hosts
         os.chmod(self.folder, 0o755)
         os.link(PROGRAM, self.program)
         self.bridge = switches.Switch(self.switch)
