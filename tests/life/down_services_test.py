@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import sys
 
 from rack import DEADLINE
@@ -127,7 +128,6 @@ class DownServicesTest(RackTest):
         host.says("deregister web:8080", 0)
         until(lambda: reasons(late), {})
 
-    @timing.test(limit=0.2)  # muster run waits 0.5 s for the agent to take its last status
     def test_a_failure_during_startup_stays_listed(self):
         host, = self.rack.start(1)
         run_until_told(host, "shop:1", 0)[1]()
@@ -136,9 +136,15 @@ class DownServicesTest(RackTest):
                                        ("done:3", "true", 0), ("typo:4", "/missing", 127)):
             command = host.command(f"run --service {service} --check exec:false -- {program}")
             assert host.spawn(*command).wait() == code
-        until(lambda: reasons(host), {"shop": "the application failed with exit code 1",
+        # The agent is paused from the start of one application until after the end of the next.
+        for service in ("paused:5", "unseen:6"):
+            command = host.command(f"run --service {service} --check exec:false -- sh -c")
+            assert host.spawn(*command, f"kill -STOP {host.agent.pid}; exit 1").wait(DEADLINE) == 1
+        host.agent.send_signal(signal.SIGCONT)
+        failed = "the application failed with exit code 1"
+        until(lambda: reasons(host), {"shop": failed, "paused": failed, "unseen": failed,
                                       "typo": "the application failed to start"})
-        assert failing(host) == ["shop", "typo"]
+        assert failing(host) == ["paused", "shop", "typo", "unseen"]
         assert "cannot start '/missing'" in host.log()
 
     def test_a_crash_in_maintenance_is_an_incident_until_deregistration(self):

@@ -319,6 +319,14 @@ absl::StatusOr<Response> Client::Call(std::string_view method, std::string_view 
   return Run(&transfer);
 }
 
+void Client::SendAndClose(std::string_view method, std::string_view path,
+                          std::string_view body) const {
+  const std::unique_ptr<void, MultiDeleter> multi(curl_multi_init());
+  Transfer transfer(target_, {method, path, body, Duration::Max()});
+  int running = 0;
+  if (transfer.AddTo(multi.get()).ok()) curl_multi_perform(multi.get(), &running);
+}
+
 absl::StatusOr<Response> Client::Stream(std::string_view path, Duration timeout,
                                         const std::function<bool(std::string_view line)>& on_line) {
   return Stream("GET", path, "", timeout, on_line);

@@ -74,6 +74,10 @@ class Client {
   // `timeout`. kCancelled: interrupted by a signal.
   absl::StatusOr<Response> Call(std::string_view method, std::string_view path,
                                 std::string_view body, Duration timeout);
+  // Writes a request to a new connection and closes it, or does nothing if that would have to wait.
+  // Use it to repeat an idempotent request after a timeout: a stalled agent executes this one when
+  // it resumes, but libmicrohttpd discards one on a closed unix socket that it had already polled.
+  void SendAndClose(std::string_view method, std::string_view path, std::string_view body) const;
   // Reads a stream of JSON lines. `on_line` gets each line as it arrives, and returns false to
   // stop. The result is OK if `on_line` stopped the stream or the agent closed it. `timeout` limits
   // the whole stream; Duration::Max() means no limit. If the status is not 200, the Response has

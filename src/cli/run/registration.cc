@@ -64,6 +64,7 @@ void Registration::Seek() {
     }
     url_ = client->url();
     client_.emplace(loop_, *client);
+    agent_ = client->Another();
   }
   client_->Send(
       {.method = "GET",
@@ -217,31 +218,28 @@ void Registration::End(const std::string& reason) {
   const Step last = std::exchange(step_, Step::kEnded);
   if (last == Step::kEnded) return;
   patience_.Close();
-  if (last == Step::kReady && reason.starts_with(model::kApplicationFailed)) {
-    // No health check has passed, so the instance is registered now, to make its failure visible.
-    const auto disconnect = [this] {
-      retry_.Close();
-      client_->Close();
-    };
-    // The client cannot be closed while it delivers a line.
-    const auto finish = [this, disconnect](const auto&) { retry_.Start(0, disconnect); };
-    retry_.Start(static_cast<uint64_t>(plan_->last_word_for.millis()), disconnect);
-    client_->Send({.method = "PUT",
-                   .path = path_ + "?hold=1",
-                   .body = RegistrationBody(*plan_, {"down", reason}),
-                   .on_line = finish,
-                   .done = finish});
-    return;
-  }
+  if (!client_ || !(is_held_ || reason.starts_with(model::kApplicationFailed))) return Disconnect();
+  client_->Cancel(is_held_ ? update_ : hold_);
+  // An instance that the agent does not have is registered now, to make its failure visible.
+  const State down = {"down", reason};
+  const std::string path = path_ + (is_held_ ? kUpdate : "?hold=1");
+  const std::string body =
+      is_held_ ? BodyOf(RequestFor(*plan_, down)) : RegistrationBody(*plan_, down);
+  const auto stop_waiting = [this, path, body] {
+    agent_->SendAndClose("PUT", path, body);
+    Disconnect();
+  };
+  // The agent has not responded to the previous request either.
+  if (!is_held_ && last != Step::kReady) return stop_waiting();
+  retry_.Start(static_cast<uint64_t>(plan_->last_word_for.millis()), stop_waiting);
+  // The client cannot be closed while it delivers a line.
+  const auto finish = [this](const auto&) { retry_.Start(0, [this] { Disconnect(); }); };
+  client_->Send({.method = "PUT", .path = path, .body = body, .on_line = finish, .done = finish});
+}
+
+void Registration::Disconnect() {
   retry_.Close();
-  if (!client_) return;
-  if (!is_held_) return client_->Close();
-  client_->Cancel(update_);
-  client_->Send({.method = "PUT",
-                 .path = path_ + kUpdate,
-                 .body = BodyOf(RequestFor(*plan_, {"down", reason})),
-                 .timeout = plan_->last_word_for,
-                 .done = [this](const absl::StatusOr<api::Response>&) { client_->Close(); }});
+  if (client_) client_->Close();
 }
 
 }  // namespace muster::cli

@@ -76,6 +76,7 @@ class Registration {
   bool IsRefusal(const absl::StatusOr<api::Response>& response) const;
   void Retry();
   void StartPatience();
+  void Disconnect();
 
   uv_loop_t* loop_;
   const Plan* plan_;
@@ -84,6 +85,7 @@ class Registration {
   Connect connect_;
   Hooks hooks_;
   std::optional<api::AsyncClient> client_;  // set when an agent was found
+  std::optional<api::Client> agent_;        // the same, for the last request
   std::string url_;                         // of the agent
   Step step_ = Step::kSeeking;
   std::optional<State> wanted_;  // unset: the program has not answered yet
