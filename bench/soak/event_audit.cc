@@ -53,7 +53,9 @@ absl::Status EventAudit::Begin(const e2e::Agent& agent) {
 void EventAudit::Send(const e2e::Agent& agent) {
   const size_t number = numbers_++;
   const std::string body = absl::StrCat(R"({"name":"soak","payload":")", PayloadOf(number), "\"}");
-  if (agent.Call("POST", "/v1/user-events", body).ok()) accepted_.push_back(number);
+  const absl::StatusOr<nlohmann::json> answer = agent.Call("POST", "/v1/user-events", body);
+  // The guarantees do not cover an event that is reported as unsaved.
+  if (answer.ok() && !answer->contains("unsaved")) accepted_.push_back(number);
 }
 
 bool EventAudit::HasAll(Reader* reader) const {

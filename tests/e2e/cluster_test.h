@@ -9,10 +9,11 @@
 #include "tests/testing/timing.h"  // IWYU pragma: export
 
 // Prints a status that is not OK, and ends the test.
-#define ASSERT_OK(expression)                                    \
-  do {                                                           \
-    const absl::Status status_ = (expression);                   \
-    ASSERT_TRUE(status_.ok()) << std::string(status_.message()); \
+#define ASSERT_OK(expression)                                                               \
+  do {                                                                                      \
+    const absl::Status status_ = (expression);                                              \
+    ASSERT_TRUE(status_.ok()) << (absl::IsDataLoss(status_) ? ::muster::kNeverRetried : "") \
+                              << std::string(status_.message());                            \
   } while (false)
 
 namespace muster::e2e {

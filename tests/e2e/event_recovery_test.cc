@@ -104,18 +104,23 @@ class EventRecovery : public testing::Test {
     for (const Line& line : lines) newest[line.from] = line.number;
     return newest;
   }
-  static void ExpectEachOnceInOrder(const std::vector<Line>& lines) {
+  // If the disk stalls, an agent delivers events from memory. If it is killed then, its readers can
+  // get them again, or get a gap. That is the only failure here that a stall can explain.
+  void ExpectEachOnceInOrder(const std::function<std::vector<Line>()>& read,
+                             const std::map<std::string, int>& sent, bool was_killed) {
+    WaitUntil(kTestDeadline, [&] { return Newest(read()) == sent; });
     std::map<std::string, int> last;
-    for (const Line& line : lines) {
-      EXPECT_EQ(line.type, "user") << line.id;
-      EXPECT_EQ(line.number, last[line.from] + 1) << line.from << " " << line.id;
-      last[line.from] = line.number;
-      if (HasFailure()) return;
+    for (const Line& line : read()) {
+      const char* const unless_killed = was_killed ? "" : kNeverRetried;
+      ASSERT_EQ(line.type, "user") << unless_killed << line.id;
+      ASSERT_GT(line.number, last[line.from]) << unless_killed << line.from << " " << line.id;
+      ASSERT_EQ(line.number, ++last[line.from]) << kNeverRetried << line.from << " " << line.id;
     }
+    EXPECT_EQ(last, sent) << kNeverRetried << cluster_.Describe();
   }
 
   // Ends the victim's run several times while the others send.
-  void Recover(const std::function<void(Agent& victim)>& end_run) {
+  void Recover(bool kills, const std::function<void(Agent& victim)>& end_run) {
     Source first(cluster_[0].url());
     Source second(cluster_[1].url());
     for (int round = 1; round <= 10; ++round) {
@@ -123,22 +128,19 @@ class EventRecovery : public testing::Test {
       ASSERT_TRUE(WaitUntil(kTestDeadline, [&] {
         return static_cast<int>(Seen().size()) > before + 20;
       })) << cluster_.Describe();
-      end_run(cluster_[kVictim]);
+      ASSERT_NO_FATAL_FAILURE(end_run(cluster_[kVictim]));
       Read();
     }
     const std::map<std::string, int> sent = {{"n1", first.Stop()}, {"n2", second.Stop()}};
-    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Newest(Seen()) == sent; }))
-        << cluster_.Describe();
-    ExpectEachOnceInOrder(Seen());
+    ASSERT_FALSE(HasFailure()) << "the agent may have accepted an event that was not counted";
+    ASSERT_NO_FATAL_FAILURE(ExpectEachOnceInOrder([&] { return Seen(); }, sent, kills));
     // The same for a reader that gets everything from disk.
     reader_.reset();
     reader_ = std::make_unique<RunningCommand>(
         Path("all"),
         std::vector<std::string>{"events", "--type=user", "--from-start", "-o", "jsonl"},
         cluster_[kVictim].socket());
-    const auto all = [&] { return Parse(ReadFile(Path("all"))); };
-    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Newest(all()) == sent; }));
-    ExpectEachOnceInOrder(all());
+    ExpectEachOnceInOrder([&] { return Parse(ReadFile(Path("all"))); }, sent, kills);
   }
 
   static constexpr size_t kVictim = 2;
@@ -148,7 +150,7 @@ class EventRecovery : public testing::Test {
 };
 
 TIMING_TEST_F(EventRecovery, AfterAKill, kJournalStall) {
-  Recover([&](Agent& victim) {
+  Recover(/*kills=*/true, [&](Agent& victim) {
     victim.Kill();
     reader_.reset();
     ASSERT_OK(cluster_.StartAgent(kVictim, false));
@@ -156,7 +158,7 @@ TIMING_TEST_F(EventRecovery, AfterAKill, kJournalStall) {
 }
 
 TIMING_TEST_F(EventRecovery, AfterARestartOfTheProgram, kDiskStall) {
-  Recover([&](Agent& victim) {
+  Recover(/*kills=*/false, [&](Agent& victim) {
     const CommandResult restarted = victim.Run({"restart"});
     ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
     reader_.reset();
@@ -164,7 +166,7 @@ TIMING_TEST_F(EventRecovery, AfterARestartOfTheProgram, kDiskStall) {
 }
 
 TIMING_TEST_F(EventRecovery, AfterAStop, kDiskStall) {
-  Recover([&](Agent& victim) {
+  Recover(/*kills=*/false, [&](Agent& victim) {
     victim.Terminate();
     ASSERT_EQ(victim.WaitExit(), 0);
     reader_.reset();
@@ -178,14 +180,14 @@ TIMING_TEST_F(EventRecovery, AKilledSenderLosesNoAcceptedEvent, kJournalStall) {
   for (int round = 1; round <= 5; ++round) {
     for (int i = 0; i < 20; ++i) {
       const std::string body = absl::StrCat(R"({"name":"n","payload":")", ++accepted, "\"}");
-      ASSERT_OK(cluster_[3].Call("POST", "/v1/user-events", body).status());
+      const auto answer = cluster_[3].Call("POST", "/v1/user-events", body);
+      ASSERT_OK(answer.status());
+      ASSERT_FALSE(answer->contains("unsaved")) << "the write was late";
     }
     cluster_[3].Kill();
     ASSERT_OK(cluster_.StartAgent(3, false));
   }
-  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Newest(Seen())["n4"] == accepted; }))
-      << cluster_.Describe();
-  ExpectEachOnceInOrder(Seen());
+  ExpectEachOnceInOrder([&] { return Seen(); }, {{"n4", accepted}}, /*was_killed=*/false);
 }
 
 }  // namespace

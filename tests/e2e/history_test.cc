@@ -79,9 +79,10 @@ TIMING_TEST_F(History, OutlivesTheAgent, kDiskStall) {
   EXPECT_TRUE(Tells(0, {"n3 left", "graceful shutdown"}));
   EXPECT_TRUE(Tells(0, {"n1 (this agent) restarted", "muster restart"}));
   const std::vector<std::string> after = Ids(0);
-  ASSERT_GT(after.size(), before.size());
-  EXPECT_TRUE(std::equal(before.begin(), before.end(), after.begin())) << "nothing is lost";
-  EXPECT_EQ(std::set<std::string>(after.begin(), after.end()).size(), after.size());
+  ASSERT_GT(after.size(), before.size()) << kNeverRetried;
+  EXPECT_TRUE(std::equal(before.begin(), before.end(), after.begin())) << kNeverRetried;
+  EXPECT_EQ(std::set<std::string>(after.begin(), after.end()).size(), after.size())
+      << kNeverRetried;
   ASSERT_OK(cluster_.StartAgent(2));
   EXPECT_TRUE(Tells(2, {"n3 (this agent) was not running", "it left the cluster"}));
 }

@@ -8,20 +8,21 @@
 #include "tests/e2e/harness/agent_process.h"
 #include "tests/e2e/harness/child_process.h"
 #include "tests/e2e/harness/own_network.h"
+#include "tests/testing/timing.h"
 
 namespace {
+
+void ExpectNoNewCrash() {
+  static int seen = 0;
+  const int count = muster::e2e::Process::CrashCount();
+  if (count != seen) ADD_FAILURE() << muster::kNeverRetried << count - seen << " processes crashed";
+  seen = count;
+}
 
 // Fails each test in which an agent or a command crashed, even if the test did not notice it.
 class CrashListener : public testing::EmptyTestEventListener {
  public:
-  void OnTestEnd(const testing::TestInfo&) override {
-    const int count = muster::e2e::Process::CrashCount();
-    if (count != seen_) ADD_FAILURE() << count - seen_ << " processes crashed";
-    seen_ = count;
-  }
-
- private:
-  int seen_ = 0;
+  void OnTestEnd(const testing::TestInfo&) override { ExpectNoNewCrash(); }
 };
 
 // Adds to the filter that the caller gave: it leaves out each case whose file ends differently.
@@ -57,5 +58,6 @@ int main(int argc, char** argv) {
     return 1;
   }
   testing::UnitTest::GetInstance()->listeners().Append(new CrashListener);
+  muster::SetCheckAfterAttempt(ExpectNoNewCrash);
   return RUN_ALL_TESTS();
 }

@@ -159,7 +159,19 @@ const ::testing::TestInfo& CurrentTest() {
   return *::testing::UnitTest::GetInstance()->current_test_info();
 }
 
+bool HasSafetyFailure() {
+  const ::testing::TestResult& result = *CurrentTest().result();
+  for (int i = 0; i < result.total_part_count(); ++i) {
+    if (std::strstr(result.GetTestPartResult(i).message(), kNeverRetried) != nullptr) return true;
+  }
+  return false;
+}
+
+void (*check_after_attempt)() = nullptr;
+
 }  // namespace
+
+void SetCheckAfterAttempt(void (*check)()) { check_after_attempt = check; }
 
 Duration MeasureStall(bool includes_disk, const std::function<void()>& work) {
   RunQueueProbe run_queues;
@@ -200,7 +212,8 @@ void RunTimingTest(StallLimit limit, const std::function<void()>& attempt,
   Duration longest;
   for (int number = 1; number <= kTimingAttempts; ++number) {
     const Duration stall = measure(limit.includes_disk, attempt);
-    if (!::testing::Test::HasFailure()) return;
+    if (check_after_attempt != nullptr) check_after_attempt();
+    if (!::testing::Test::HasFailure() || HasSafetyFailure()) return;
     if (stall <= limit.longest) {
       std::printf("The test is not repeated, because the longest stall (%d ms) is within %d ms.\n",
                   static_cast<int>(stall.millis()), static_cast<int>(limit.longest.millis()));

@@ -8,6 +8,11 @@
 //   TIMING_TEST_F(Fixture, Name, CpuOrDiskStall(Duration::Seconds(1))) { ... }
 //   TIMING_TEST_P(Fixture, Name, CpuStall(Duration::Seconds(1))) { ... }
 //
+// A stall excuses only lateness. An attempt is never repeated after a crash, or after the failure
+// of an assertion about lost or duplicated data, which must have this message:
+//
+//   EXPECT_EQ(received, sent) << kNeverRetried;
+//
 // Each attempt gets a new fixture. Assertions work as usual, in all threads, and so does
 // HasFatalFailure(). The probes run in threads of the test process and open files in /proc.
 
@@ -31,6 +36,11 @@ struct StallLimit {
 constexpr StallLimit CpuStall(Duration longest) { return {longest, false}; }
 // For tests whose timed part waits for a write to the disk.
 constexpr StallLimit CpuOrDiskStall(Duration longest) { return {longest, true}; }
+
+inline constexpr char kNeverRetried[] = "[safety violation, never retried] ";
+
+// Sets a function that runs after each attempt, and can add failures, such as for crashes.
+void SetCheckAfterAttempt(void (*check)());
 
 // Runs `work` and returns the longest stall during it, which is the maximum of:
 // - the time by which a sleeping thread woke up late;

@@ -72,6 +72,34 @@ TEST(Timing, ThirdStallFailsAndNamesTheMachine) {
       "caused by the machine"));
 }
 
+// Returns the number of attempts on a machine that always stalls.
+int CountAttempts(const std::function<void()>& attempt) {
+  int attempts = 0;
+  RunTimingTest(kOneSecond, attempt, [&](bool, const std::function<void()>& work) {
+    ++attempts;
+    work();
+    return Duration::Seconds(5);
+  });
+  return attempts;
+}
+
+TEST(Timing, ASafetyViolationIsFinalDespiteAStall) {
+  const int attempts = CountAttempts([] {
+    ADD_FAILURE() << "intended: too late";
+    ADD_FAILURE() << kNeverRetried << "intended: an event is lost";
+  });
+  EXPECT_EQ(TakeTestFailures().size(), 2u);
+  EXPECT_EQ(attempts, 1);
+}
+
+TEST(Timing, ACrashFailsAnAttemptThatHasNotNoticedIt) {
+  SetCheckAfterAttempt([] { ADD_FAILURE() << kNeverRetried << "intended: a crash"; });
+  const int attempts = CountAttempts([] {});
+  SetCheckAfterAttempt(nullptr);
+  EXPECT_EQ(TakeTestFailures().size(), 1u);
+  EXPECT_EQ(attempts, 1);
+}
+
 // The child stops this process for 300 ms, which the probes cannot tell from a stalled machine.
 void StopThisProcess() {
   const pid_t parent = getpid();

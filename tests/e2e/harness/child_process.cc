@@ -6,11 +6,15 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
+#include <fstream>
+#include <sstream>
 
 #include "absl/strings/str_cat.h"
 #include "tests/e2e/harness/waiting.h"
@@ -52,13 +56,21 @@ std::vector<char*> Pointers(const std::vector<std::string>& texts) {
 
 int crash_count = 0;
 
-int ExitCodeOf(int wait_status) {
-  if (!WIFSIGNALED(wait_status)) return WEXITSTATUS(wait_status);
-  const int ended_by = WTERMSIG(wait_status);
-  for (const int own : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP}) {
-    if (ended_by == own) ++crash_count;
+bool IsCrashSignal(int number) {
+  constexpr int kSignals[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
+  return std::ranges::count(kSignals, number) > 0;
+}
+
+// The exit status is not enough: a sanitizer exits with 1, and a test can kill a process that is
+// still writing its report.
+bool PrintCrashReport(const std::string& output) {
+  for (const char* const mark : {"agent.crashed", "Sanitizer: ", ": runtime error: "}) {
+    const size_t at = output.find(mark);
+    if (at == std::string::npos) continue;
+    std::fprintf(stderr, "a process has crashed:\n%.8000s\n", &output[output.rfind('\n', at) + 1]);
+    return true;
   }
-  return 128 + ended_by;
+  return false;
 }
 
 }  // namespace
@@ -80,6 +92,12 @@ absl::StatusOr<Process> Process::Start(const ProcessOptions& options) {
       options.stdout_fd >= 0 ? Duplicate(options.stdout_fd) : OpenForAppend(options.stdout_path);
   const int err =
       options.stderr_fd >= 0 ? Duplicate(options.stderr_fd) : OpenForAppend(options.stderr_path);
+  Process process;
+  struct stat file = {};
+  if (options.stderr_fd < 0 && fstat(err, &file) == 0 && S_ISREG(file.st_mode)) {
+    process.stderr_path_ = options.stderr_path;
+    process.stderr_begin_ = file.st_size;
+  }
   const pid_t parent = getpid();
   const pid_t pid = out < 0 || err < 0 ? -1 : fork();
   if (pid == 0) BecomeProgram(argv.data(), environment.data(), out, err, parent);
@@ -90,7 +108,6 @@ absl::StatusOr<Process> Process::Start(const ProcessOptions& options) {
     return absl::InternalError(
         absl::StrCat("cannot start ", options.argv[0], ": ", strerror(cause)));
   }
-  Process process;
   process.pid_ = pid;
   return process;
 }
@@ -99,15 +116,26 @@ Process& Process::operator=(Process&& other) noexcept {
   if (this == &other) return *this;
   Kill();
   pid_ = std::exchange(other.pid_, -1);
+  stderr_path_ = std::move(other.stderr_path_);
+  stderr_begin_ = other.stderr_begin_;
   exit_code_ = std::exchange(other.exit_code_, std::nullopt);
   return *this;
+}
+
+void Process::NoteExit(int wait_status) {
+  const int ended_by = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0;
+  exit_code_ = ended_by == 0 ? WEXITSTATUS(wait_status) : 128 + ended_by;
+  std::ostringstream output;
+  std::ifstream file(stderr_path_);
+  if (file.seekg(stderr_begin_)) output << file.rdbuf();
+  if (PrintCrashReport(output.str()) || IsCrashSignal(ended_by)) ++crash_count;
 }
 
 bool Process::running() {
   if (pid_ < 0 || exit_code_.has_value()) return false;
   int wait_status = 0;
   if (waitpid(pid_, &wait_status, WNOHANG) != pid_) return true;
-  exit_code_ = ExitCodeOf(wait_status);
+  NoteExit(wait_status);
   return false;
 }
 
@@ -120,7 +148,7 @@ void Process::Kill() {
   kill(pid_, SIGKILL);
   int wait_status = 0;
   while (waitpid(pid_, &wait_status, 0) < 0 && errno == EINTR) continue;
-  exit_code_ = ExitCodeOf(wait_status);
+  NoteExit(wait_status);
 }
 
 std::optional<int> Process::WaitExit(Duration budget) {
@@ -175,6 +203,7 @@ CommandResult RunCommand(ProcessOptions options, Duration budget) {
   result.timed_out = result.timed_out || !code.has_value();
   if (code.has_value()) result.exit_code = *code;
   result.elapsed = Now() - begin;
+  if (PrintCrashReport(result.err) && !IsCrashSignal(result.exit_code - 128)) ++crash_count;
   return result;
 }
 

@@ -45,12 +45,16 @@ class Process {
   // The exit code (128 + n after signal n), or nothing if the process still runs after `budget`.
   std::optional<int> WaitExit(Duration budget = kTestDeadline);
 
-  // How many processes have crashed so far: abort, segmentation fault and so on. Test programs fail
-  // if this is not zero.
+  // How many processes have crashed so far: they ended with a signal such as SIGABRT, or wrote a
+  // crash report or a sanitizer report to stderr. Test programs fail if this is not zero.
   static int CrashCount();
 
  private:
+  void NoteExit(int wait_status);
+
   pid_t pid_ = -1;
+  std::string stderr_path_;  // empty unless it is a regular file
+  off_t stderr_begin_ = 0;   // its size when the process started
   std::optional<int> exit_code_;
 };
 

@@ -435,15 +435,16 @@ TIMING_TEST_F(EventKeeperTest, EventsBehindAnFsyncAreStoredInThePendingFile,
   Start(2000);
   {
     const Blockade blockade(&writer_);
-    EXPECT_EQ(SendAndWait("1"), "");
+    ASSERT_EQ(SendAndWait("1"), "");
     node_->Receive("2");
-    EXPECT_EQ(SendAndWait("3", 2), "");
+    ASSERT_EQ(SendAndWait("3", 2), "");
     EXPECT_EQ(OnDisk(), Strings());
-    EXPECT_EQ(OnDisk(/*with_pending=*/true), (Strings{"self:1", "peer:2", "self:3"}));
+    EXPECT_EQ(OnDisk(/*with_pending=*/true), (Strings{"self:1", "peer:2", "self:3"}))
+        << kNeverRetried;
   }
   EXPECT_TRUE(
       loop_.RunUntil([&] { return !std::filesystem::exists(folder_ + "/events.db-pending"); }));
-  EXPECT_EQ(OnDisk(), (Strings{"self:1", "peer:2", "self:3"}));
+  EXPECT_EQ(OnDisk(), (Strings{"self:1", "peer:2", "self:3"})) << kNeverRetried;
   EXPECT_EQ(seen_, OnDisk());
 }
 

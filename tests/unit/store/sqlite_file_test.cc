@@ -353,18 +353,19 @@ TIMING_TEST_F(SqliteFileTest, ProcessesShareAFile, CpuOrDiskStall(Duration::Mill
           if (i % 3 == 0) failures += !file->Erase(record.id, record.incarnation).ok();
         }
       }
-      _exit(failures == 0 ? 0 : 1);
+      _exit(failures == 0 ? 0 : 2);  // a sanitizer exits with 1
     }
     children.push_back(child);
   }
   for (const pid_t child : children) {
     int status = 0;
     ASSERT_EQ(waitpid(child, &status, 0), child);
-    EXPECT_TRUE(WIFEXITED(status) && WEXITSTATUS(status) == 0) << status;
+    EXPECT_EQ(status, 0) << (WEXITSTATUS(status) == 2 ? "" : kNeverRetried);
   }
-  EXPECT_EQ(Open()->Scan()->rows.size(), kProcesses * 20);
-  EXPECT_EQ(Sql("PRAGMA integrity_check"), "ok");
-  EXPECT_FALSE(Exists(".damaged-1"));
+  if (HasFailure()) return;
+  EXPECT_EQ(Open()->Scan()->rows.size(), kProcesses * 20) << kNeverRetried;
+  EXPECT_EQ(Sql("PRAGMA integrity_check"), "ok") << kNeverRetried;
+  EXPECT_FALSE(Exists(".damaged-1")) << kNeverRetried;
 }
 
 }  // namespace
