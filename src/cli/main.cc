@@ -88,6 +88,10 @@ class ClientTransport : public Transport {
                                      std::string_view body, Duration timeout) override {
     return client_->Call(method, path, body, timeout);
   }
+  void SendAndClose(std::string_view method, std::string_view path,
+                    std::string_view body) override {
+    client_->SendAndClose(method, path, body);
+  }
   absl::StatusOr<api::Response> Stream(
       std::string_view path, Duration timeout,
       const std::function<bool(std::string_view line)>& on_line) override {

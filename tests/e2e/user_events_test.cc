@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
@@ -116,13 +117,16 @@ TIMING_TEST_F(UserEvents, ACursorSurvivesTheAgentAndItsReader, kJournalStall) {
   EXPECT_EQ(reader->Interrupt(), 130);
   SendToAll(0, "a", "two");
   // An own event leaves when it is on disk, and all earlier changes with it.
-  SendToAll(2, "a", "own");
+  ASSERT_EQ(Run(2, {"send", "a", "own", "--wait", "all"}).err, "received by 3 of 3\n");
   ASSERT_TRUE(cluster_[2].WaitRemembers());
   cluster_[2].Kill();
   ASSERT_EQ(Run(0, {"send", "a", "three"}).exit_code, 0);
   ASSERT_OK(cluster_.StartAgent(2));
   reader = Read(2, "after", {"--cursor", "a"});
-  ASSERT_TRUE(reader->WaitOutput("three")) << reader->Output() << reader->Messages();
+  ASSERT_TRUE(reader->WaitOutput("three"))
+      << kNeverRetried << reader->Output() << reader->Messages();
+  EXPECT_TRUE(Fields(reader->Output(), "payload").ends_with("two own three ")) << kNeverRetried;
+  // If the cursor was written late, the kill repeats the first event.
   EXPECT_EQ(Fields(reader->Output(), "payload"), "two own three ");
   reader->Interrupt();
 }
@@ -131,9 +135,9 @@ TIMING_TEST_F(UserEvents, AReaderWithACursorOutlivesARestart, kDiskStall) {
   const auto reader = Read(2, "reader", {"--cursor", "a"});
   WaitReading(2);
   const CommandResult restarted = Run(2, {"restart"});
-  EXPECT_EQ(restarted.exit_code, 0) << restarted.err;
+  ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
   SendToAll(0, "a", "after");
-  EXPECT_TRUE(reader->WaitOutput("after")) << reader->Messages();
+  EXPECT_TRUE(reader->WaitOutput("after")) << kNeverRetried << reader->Messages();
   cluster_[2].Terminate();
   EXPECT_EQ(reader->WaitExit(), 5) << "the agent has stopped";
 }
@@ -166,6 +170,22 @@ TEST_F(UserEvents, ACommandConfirmsByItsExitCode) {
   EXPECT_EQ(Fields(ReadFile(log), "payload"), "good bad bad last ");
 }
 
+// The second command pauses the agent, so its confirmation times out on a reused connection.
+TIMING_TEST_F(UserEvents, APausedAgentGetsTheConfirmationOfAReaderThatHasExited, kDiskStall) {
+  for (const char* payload : {"one", "two", "three"}) SendToAll(0, "a", payload);
+  const std::string pause = absl::StrCat("! grep -q two || { kill -STOP ", cluster_[2].pid(),
+                                         "; touch ", Path("paused"), "; }");
+  const CommandResult timed_out = Run(
+      2, {"events", "--type=user", "--from-start", "--cursor=a", "--timeout=3s", "--exec", pause});
+  cluster_[2].Resume();
+  ASSERT_EQ(timed_out.exit_code, 4) << timed_out.err;
+  ASSERT_TRUE(std::filesystem::exists(Path("paused"))) << timed_out.err;
+  ASSERT_EQ(timed_out.err.find("was killed"), std::string::npos) << timed_out.err;
+  const auto reader = Read(2, "next", {"--cursor", "a"});
+  ASSERT_TRUE(reader->WaitOutput("three")) << kNeverRetried << reader->Messages();
+  EXPECT_EQ(Fields(reader->Output(), "payload"), "three ") << kNeverRetried;
+}
+
 TIMING_TEST_F(UserEvents, RetainedEventsSurviveAllHostsAndReachNewcomers, kDiskStall) {
   const auto value = [&](size_t agent) {
     const auto answer = cluster_[agent].Get("/v1/retained?name=config");
@@ -185,7 +205,7 @@ TIMING_TEST_F(UserEvents, RetainedEventsSurviveAllHostsAndReachNewcomers, kDiskS
         Run(0, {"send", "config", payload, "--key=mode", "--retain", "--wait=all"});
     ASSERT_EQ(sent.exit_code, 0) << sent.err;
   }
-  EXPECT_TRUE(all_have("new"));
+  EXPECT_TRUE(all_have("new")) << kNeverRetried;
   for (size_t i = 0; i < 3; ++i) {
     cluster_[i].Terminate();
     EXPECT_EQ(cluster_[i].WaitExit(), 0);
@@ -193,21 +213,22 @@ TIMING_TEST_F(UserEvents, RetainedEventsSurviveAllHostsAndReachNewcomers, kDiskS
   for (size_t i = 0; i < 3; ++i) ASSERT_OK(cluster_.StartAgent(i));
   ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   ASSERT_OK(cluster_.StartAgent(cluster_.Add({0})));
-  EXPECT_TRUE(all_have("new")) << value(0) << value(1) << value(2) << value(3);
+  EXPECT_TRUE(all_have("new")) << kNeverRetried << value(0) << value(1) << value(2) << value(3);
   ASSERT_EQ(Run(3, {"send", "config", "--key=mode", "--retain"}).exit_code, 0);
-  EXPECT_TRUE(all_have("none")) << "an empty payload removes it";
+  EXPECT_TRUE(all_have("none")) << kNeverRetried << "an empty payload removes it";
 }
 
 TIMING_TEST_F(UserEvents, HandlersRunForUsersAndMembers, kDiskStall) {
   SendToAll(0, "run.me", "one");
   SendToAll(0, "other", "two");
-  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return !ReadFile(Path("handled")).empty(); }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return !ReadFile(Path("handled")).empty(); }))
+      << kNeverRetried;
   const CommandResult restarted = Run(2, {"restart"});
-  EXPECT_EQ(restarted.exit_code, 0) << restarted.err;
+  ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
   SendToAll(0, "run.me", "three");
-  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
-    return ReadFile(Path("handled")).find("three") != std::string::npos;
-  })) << cluster_[2].Log();
+  EXPECT_TRUE(WaitUntil(
+      kTestDeadline, [&] { return ReadFile(Path("handled")).find("three") != std::string::npos; }))
+      << kNeverRetried << cluster_[2].Log();
   EXPECT_EQ(ReadFile(Path("handled")).find("two"), std::string::npos);
   ASSERT_TRUE(cluster_.WaitWhole());
   cluster_[1].Kill();

@@ -195,9 +195,13 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
 bool EventReader::Confirm() {
   confirm_by_ = TimePoint::Never();
   if (options_.cursor.empty()) return true;
-  const Result<api::Response> moved =
-      Call(context_, "PUT", "/v1/cursors/" + api::Client::EscapePath(options_.cursor),
-           BodyOf(api::CursorPosition{last_id_}));
+  const std::string path = "/v1/cursors/" + api::Client::EscapePath(options_.cursor);
+  const std::string body = BodyOf(api::CursorPosition{last_id_});
+  const Result<api::Response> moved = Call(context_, "PUT", path, body);
+  // Otherwise the next reader would get the event again, although the agent has only stalled.
+  if (!moved.ok() && moved.failure().exit == ExitCode::kTimedOut) {
+    context_.transport.SendAndClose("PUT", path, body);
+  }
   is_unconfirmed_ =
       !moved.ok() && (moved.failure().is_agent_gone || moved.failure().Is(errors::kAgentStopping));
   if (!moved.ok() && !is_unconfirmed_) failure_ = moved.failure();

@@ -46,6 +46,9 @@ class Transport {
   virtual const std::string& url() const = 0;
   virtual absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
                                              std::string_view body, Duration timeout) = 0;
+  // As api::Client::SendAndClose.
+  virtual void SendAndClose(std::string_view /*method*/, std::string_view /*path*/,
+                            std::string_view /*body*/) {}
   // `on_line` can use Call().
   virtual absl::StatusOr<api::Response> Stream(
       std::string_view path, Duration timeout,
