@@ -7,8 +7,8 @@ from ledger import BURST
 from muster import WEB
 from steps.kinds import Scene, kind
 from threads import wait
-from truth import NEVER, Mark, State
-from views import UP, Goodbye
+from truth import NEVER, Facts, Mark, State
+from views import UP, Goodbye, Row
 
 _BATCH = 100  # events
 _NOT_BACK_YET = 65  # seconds; a new agent leaves out dead members for a minute
@@ -62,20 +62,25 @@ def remove(scene: Scene) -> None:
     """The host dies for good. At the end of the step, the operator runs `force-leave`."""
     rack, facts = scene.rack, scene.host.facts
 
+    def row_on(observer: Facts) -> Row | None:
+        """The operator searches by name: nobody may have seen the id of a reinstalled host."""
+        return rack.views.row(observer, facts) or next(
+            (row for row in rack.views.rows(observer).values() if row.name == facts.name), None)
+
     def is_forced_out() -> bool:
         desk = scene.admin.desk(scene.host)
-        row = rack.views.row(desk.facts, facts)
+        row, has_last_id = row_on(desk.facts), rack.views.row(desk.facts, facts) is not None
         # A host without a network and a disk would forget the command at its next boot.
         would_forget = desk.facts.had(Mark.BAD_DISK, since=rack.truth.now() - 2) and (
             not rack.truth.has_good_network(desk.facts, 1))
         if row and row.status not in UP and not would_forget:
             is_in_reach = rack.truth.has_good_network(desk.facts, 5)
             if rack.product.force_leave(desk, row.name, scene.step.how == "prune"):
-                if row.status == "failed" and is_in_reach and all(
+                if row.status == "failed" and has_last_id and is_in_reach and all(
                         step.kind != "store" for step in rack.history.steps):
                     facts.mark(Mark.FORCED_OUT)
                 return True
-        return all(each.has_been_up_for(_NOT_BACK_YET) and not rack.views.row(each, facts)
+        return all(each.has_been_up_for(_NOT_BACK_YET) and not row_on(each)
                    for each in rack.truth.members())
 
     with scene.host.turn:
