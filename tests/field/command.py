@@ -4,7 +4,7 @@
   tools/field --seeds 1-200,206               these seeds
   tools/field --history 'LINE'                replays a line
   tools/field --history 'LINE' --minimise P   shrinks it, while it breaks the property P
-  tools/field --wave                          the histories of CI; a finding is replayed
+  tools/field --wave                          the histories of CI; only lateness is replayed
 
 It builds Muster, unless MUSTER_PROGRAM names a program. The last line is "N passed, N failed".
 """

@@ -4,11 +4,21 @@ import re
 import signal
 
 from ledger import READER
+from tests.harness import agents
 from truth import Facts, Mark, State
 from views import Row
 
 READER_WAITS = 30  # seconds
 NO_ADDRESS = ("cannot find an address", "found no address")  # this version, and up to 0.11.0
+
+
+def judge_crash(name: str, code: int | None, output: str) -> str:
+    """No fault excuses a crash or a sanitizer report, whichever exit code follows it."""
+    try:
+        agents.check_for_crash(name, code, output)
+    except agents.SafetyFailure as crash:
+        return str(crash)
+    return ""
 
 
 def judge_exit(host: Facts, code: int, is_wanted: bool, last_words: str) -> str:

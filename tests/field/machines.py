@@ -14,7 +14,7 @@ from typing import Any
 
 from diary import ScenarioLog
 from disks import Disk
-from host_rules import judge_exit, judge_other_exit
+from host_rules import judge_crash, judge_exit, judge_other_exit
 from tests.harness import agents, switches
 from tests.harness.slow_syncs import SlowSyncs
 from threads import wait
@@ -114,6 +114,8 @@ class Machine:
             wrong = "" if is_wanted else judge_other_exit(self.facts, name, code, last_words)
         if wrong:
             self._diary.find("stays up", wrong, (self.facts, name))
+        if crash := judge_crash(f"the {name} of {self}", code, ""):
+            self._diary.find("crash", crash)
 
     # ---- power ----
 

@@ -5,6 +5,14 @@ import enum
 
 STALL = 2.0  # seconds; a longer stall of the machine makes a history void
 
+# The properties that set a time limit. Only their findings are replayed.
+TIME_LIMITS = frozenset({
+    "set-up", "answers", "commands", "silences", "1 neighbours", "2 lists", "5 warnings",
+    "unwarned", "false ok", "needless warning", "false alarm", "end lists", "services", "dns",
+    "owner", "presence", "queries"})
+# The checker needs accurate times for these, so a stall voids their findings. All others count.
+_VOIDED_BY_STALLS = TIME_LIMITS | {"power cut", "3 left", "goodbye", "6 damping"}
+
 
 class Verdict(str, enum.Enum):
     RIGHT = "right"
@@ -39,9 +47,12 @@ class Outcome:
     def verdict(self) -> Verdict:
         if self.crashes:
             return Verdict.BROKEN
-        if self.stall > STALL:
+        if self.stall > STALL and self.findings.keys() <= _VOIDED_BY_STALLS:
             return Verdict.VOID
         return Verdict.WRONG if self.findings else Verdict.RIGHT
+
+    def is_only_late(self) -> bool:
+        return self.verdict() is Verdict.WRONG and self.findings.keys() <= TIME_LIMITS
 
     def breaks(self, name: str) -> bool:
         return self.verdict() is Verdict.WRONG and name in self.findings

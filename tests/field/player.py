@@ -21,6 +21,7 @@ sys.path.insert(1, str(Path(__file__).resolve().parents[2]))
 from catalogue import KINDS  # noqa: E402
 from diary import ScenarioLog  # noqa: E402
 from history import parse  # noqa: E402
+from host_rules import judge_crash  # noqa: E402
 from muster import Muster  # noqa: E402
 from outcome import Job, Outcome, Verdict  # noqa: E402
 from rack import Rack  # noqa: E402
@@ -93,6 +94,9 @@ class Player:
         self._ended.put("")
 
     def _finish(self, crash: str) -> Outcome:
+        for log in sorted(LOGS.glob("*.log")):
+            if report := judge_crash(log.stem, None, log.read_text(errors="replace")):
+                self._diary.find("crash", report)
         outcome = dataclasses.replace(
             self._outcome, findings=self._diary.findings(), crashes=[crash] if crash else [],
             stall=round(self._meter.longest(), 2), seconds=round(self._truth.now()),

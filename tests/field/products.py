@@ -9,6 +9,7 @@ import subprocess
 from convergence_checks import Survey
 from diary import ScenarioLog
 from history import History
+from host_rules import judge_crash
 from machines import Machine
 from views import Rows
 
@@ -52,6 +53,8 @@ class Product(abc.ABC):
             return Result(255, "it hangs")
         self._diary.note(f"{host}$ {' '.join(words)} -> {process.returncode} "
                          f"{' | '.join(said.splitlines())[:600]}")
+        if crash := judge_crash(f"`{' '.join(words)}` on {host}", process.returncode, said):
+            self._diary.find("crash", crash)
         return Result(process.returncode, said)
 
     @abc.abstractmethod

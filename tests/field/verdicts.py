@@ -11,7 +11,7 @@ from tests.harness import timing
 Attempt = Callable[[list[History], int], list[Outcome]]  # as Pool.play()
 
 MOST_VOID = 0.5  # the share of a run's histories
-REPLAYS, CONFIRMING = 3, 2  # a finding of the wave counts if so many of its replays have it, too
+REPLAYS, CONFIRMING = 3, 2  # a missed time limit counts if so many replays miss it, too
 
 
 @dataclasses.dataclass(frozen=True)
@@ -57,33 +57,36 @@ def _outlast_stalls(histories: list[History], play: Attempt) -> list[Outcome]:
     return outcomes
 
 
-def _after_replays(plays: list[Outcome]) -> Verdict:
-    verdicts = {each.verdict() for each in plays}
-    if Verdict.BROKEN in verdicts:
-        return Verdict.BROKEN
-    names = {name for each in plays for name in each.findings}
-    if any(sum(each.breaks(name) for each in plays) > CONFIRMING for name in names):
-        return Verdict.WRONG
-    return Verdict.VOID if Verdict.VOID in verdicts else Verdict.RIGHT
+def _failing_play(plays: list[Outcome]) -> Outcome | None:
+    for each in plays:
+        if each.verdict() in (Verdict.WRONG, Verdict.BROKEN) and not each.is_only_late():
+            return each
+    for each in plays:
+        if any(sum(play.breaks(name) for play in plays) > CONFIRMING
+               for name in each.findings if each.breaks(name)):
+            return each
+    return next((each for each in plays if each.verdict() is Verdict.VOID), None)
 
 
 def of_wave(histories: list[History], play: Attempt) -> Summary:
-    """Plays the histories. A finding is replayed before it counts. A history that is void fails."""
+    """Plays the histories, and replays those that were only late. A history that is void fails."""
     firsts = _outlast_stalls(histories, play)
     due = [history for history, first in zip(histories, firsts)
-           if first.verdict() is Verdict.WRONG for _ in range(REPLAYS)]
+           if first.is_only_late() for _ in range(REPLAYS)]
     replays = list(zip(due, _outlast_stalls(due, play)))
     lines, verdicts, cases = [], [], []
     for history, first in zip(histories, firsts):
         plays = [first, *(outcome for replayed, outcome in replays if replayed == history)]
-        verdicts.append(_after_replays(plays))
+        late = "; ".join(f"[{name}] {texts[0]}" for name, texts in first.findings.items())
+        lines += [f"RETRY wave seed={history.seed}: {late} (attempt {attempt} of {len(plays)})"
+                  for attempt in range(2, len(plays) + 1)]
         failure = ""
-        if verdicts[-1] is not Verdict.RIGHT:
-            shown = next(each for each in plays if each.verdict() is verdicts[-1])
-            blame = [timing.blame_machine(shown.stall)] if verdicts[-1] is Verdict.VOID else []
+        if shown := _failing_play(plays):
+            blame = [timing.blame_machine(shown.stall)] if shown.verdict() is Verdict.VOID else []
             failure = "\n".join([f"tools/field --history '{history}'", *blame, shown.report()])
             lines += [f"FAILED {failure}", ""]
         elif first.findings:
-            lines += ["The replays have not confirmed this finding:", first.report(), ""]
+            lines += ["The replays have not confirmed this missed time limit:", first.report(), ""]
+        verdicts.append(shown.verdict() if shown else Verdict.RIGHT)
         cases.append((f"seed={history.seed}", failure))
     return Summary([*lines, _counts(verdicts)], cases)

@@ -88,7 +88,7 @@ class Workload:
             query = {"name": "q", "payload": payload}
             for result in self._muster.get(host, "/v1/queries", query)["results"]:
                 if result["result"] == "answered" and f'"{payload}"' not in result["payload"]:
-                    self._diary.find("queries", f"the query {payload} has got the answer {result}")
+                    self._diary.find("query result", f"the query {payload} has got {result}")
 
     # ---- receiving ----
 

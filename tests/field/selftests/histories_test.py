@@ -14,14 +14,16 @@ from minimiser import Play, minimise
 from outcome import Outcome, Verdict
 
 SEEDS = range(300)
+LATE = "2 lists"
 WAVE_END = 45  # seconds; with the longest calm, the wave then takes less than 4 minutes
 
 
 def outcome(letter: str) -> Outcome:
-    """Right, wrong, wrong in another way, void with a finding, void without one, or broken."""
-    return {"r": Outcome(""), "w": Outcome("", {"p": ["it is wrong"]}),
-            "o": Outcome("", {"other": ["it differs"]}),
-            "v": Outcome("", {"p": ["it is late"]}, stall=3), "s": Outcome("", stall=3),
+    """Right, late, late in another way, lost event, void with or without a finding, or broken."""
+    return {"r": Outcome(""), "w": Outcome("", {LATE: ["it is wrong"]}),
+            "o": Outcome("", {"dns": ["it differs"]}),
+            "l": Outcome("", {"4 events": ["an event is lost"]}),
+            "v": Outcome("", {LATE: ["it is late"]}, stall=3), "s": Outcome("", stall=3),
             "b": Outcome("", crashes=["KeyError"], stall=3)}[letter]
 
 
@@ -111,7 +113,7 @@ class MinimiserTest(unittest.TestCase):
                           for step in history.steps) else "r"
 
     def assert_small(self, play: Play) -> None:
-        smallest = str(minimise(self.LARGE, "p", KINDS, play))
+        smallest = str(minimise(self.LARGE, LATE, KINDS, play))
         self.assertRegex(smallest, self.SMALL.replace("hosts=3", "hosts=[123]"))
 
     def with_first_plays(self, letters: str) -> Play:
@@ -133,11 +135,11 @@ class MinimiserTest(unittest.TestCase):
 
     def test_a_history_that_is_never_wrong(self) -> None:
         for letter in "rv":
-            self.assertIsNone(minimise(self.LARGE, "p", KINDS, playing(lambda _: letter)))
+            self.assertIsNone(minimise(self.LARGE, LATE, KINDS, playing(lambda _: letter)))
 
     def test_the_smallest_history_stays(self) -> None:
         small = parse(self.SMALL, KINDS)
-        self.assertEqual(minimise(small, "p", KINDS, playing(self.letter)), small)
+        self.assertEqual(minimise(small, LATE, KINDS, playing(self.letter)), small)
 
 
 class VerdictsTest(unittest.TestCase):
@@ -176,6 +178,37 @@ class VerdictsTest(unittest.TestCase):
         summary = self.wave(3, "rrsvs")
         self.assertIn("the machine stalled during all 3 attempts", str(summary.lines))
         self.assertEqual(self.counts(summary), "2 passed, 1 failed")
+
+    def test_an_event_that_is_lost_only_in_the_first_run_fails_the_wave(self) -> None:
+        summary = self.wave(1, "lrrr")
+        self.assertEqual(self.counts(summary), "0 passed, 1 failed")
+        self.assertNotIn("RETRY", str(summary.lines))
+
+    def test_an_event_that_is_lost_only_in_a_replay_fails_the_wave(self) -> None:
+        for letters in ("wrrl", "wwwl", "wvrrl", "sl"):
+            self.assertIn("an event is lost", self.wave(1, letters).cases[0][1])
+
+    def test_neither_a_stall_nor_lateness_hides_a_safety_violation(self) -> None:
+        for name in ("crash", "stays up", "4 events", "4 values", "done", "once", "order",
+                     "needless gap", "query once", "foreign", "a new property"):
+            for stall in (0, 3):
+                found = Outcome("", {LATE: ["it is late"], name: ["it is unsafe"]}, stall=stall)
+                plays = iter([found, *map(outcome, "rrr")])
+                summary = verdicts.of_wave([History(0)], lambda due, _: [next(plays) for _ in due])
+                self.assertIn("it is unsafe", summary.cases[0][1])
+                self.assertEqual(self.counts(verdicts.of_run([found])), "0 passed, 1 failed")
+
+    def test_a_loss_at_a_power_cut_is_final_unless_a_stall_has_delayed_the_sync(self) -> None:
+        lost = Outcome("", {"power cut": ["an event is lost"]})
+        self.assertIs(lost.verdict(), Verdict.WRONG)
+        self.assertFalse(lost.is_only_late())
+        lost.stall = 3
+        self.assertIs(lost.verdict(), Verdict.VOID)
+
+    def test_each_replay_is_announced_as_a_retry(self) -> None:
+        self.assertEqual([line for line in self.wave(1, "wrrr").lines if "RETRY" in line], [
+            f"RETRY wave seed=0: [2 lists] it is wrong (attempt {attempt} of 4)"
+            for attempt in (2, 3, 4)])
 
     def test_a_confirmed_finding_fails_the_wave(self) -> None:
         for letters in ("wwrw", "vwwwr", "wvvrww"):

@@ -1,6 +1,6 @@
 """Each property of lists is broken by made-up lists, and not by those that the manual allows."""
 
-from host_rules import judge_exit, judge_lockout, judge_other_exit
+from host_rules import judge_crash, judge_exit, judge_lockout, judge_other_exit
 from made_up import ClusterTest
 from truth import NEVER, Mark, State
 from views import Goodbye, Row
@@ -189,6 +189,12 @@ class HostsTest(ClusterTest):
         self.a.may_exit = True
         self.assertFalse(judge_exit(self.a, 6, False, ""))
         self.assertTrue(judge_exit(self.a, -6, False, ""))
+
+    def test_a_crash_is_found_whatever_the_exit_code(self) -> None:
+        self.assertFalse(judge_crash("n1", -9, "level=warning event=member.failed"))
+        self.assertIn("SIGSEGV", judge_crash("n1", -11, ""))
+        self.assertIn("SIGABRT", judge_crash("n1", -9, "event=agent.crashed signal=SIGABRT"))
+        self.assertIn("leaks", judge_crash("n1", 1, "==7==ERROR: LeakSanitizer: detected leaks"))
 
     def test_a_full_disk_stops_only_an_agent_that_has_never_run(self) -> None:
         self.a.become(State.UNSURE)
