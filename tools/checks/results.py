@@ -11,7 +11,7 @@ import xml.etree.ElementTree as ElementTree
 from checks.explain import both_ends, explain
 
 # What a timing test prints before it runs again; see tests/README.md.
-RETRY = re.compile(r"\bRETRY (.+: the machine stalled .+)")
+RETRY = re.compile(r"\bRETRY (.+ \(attempt \d+ of \d+\))")
 
 
 @dataclasses.dataclass

@@ -66,7 +66,7 @@ class Suite:
 
     def report(self, advice: str) -> None:
         for title, lines in (("failed:", self.total.failures),
-                             ("repeated after a stall:", self.total.retries),
+                             (f"retries ({len(self.total.retries)}):", self.total.retries),
                              (f"after {self._clock()}:", self._lines)):
             if lines:
                 print("\n  ".join([f"\n{title}", *lines]))

@@ -23,7 +23,8 @@ SCRIPTS = {
     "mute": "exit 0",
     "dying": f"{PASS}; exit 9",
     "slow": "exec sleep 600",
-    "stalled": f"echo 'RETRY A.b: the machine stalled for 2.3 s'; {PASS}",
+    "stalled": "echo 'RETRY A.b: the machine stalled for 2.3 s (attempt 2 of 3)'; "
+               f"echo 'RETRY wave seed=1: [dns] late (attempt 2 of 4)'; {PASS}",
 }
 
 
@@ -76,8 +77,9 @@ class Stages(unittest.TestCase):
         self.assertEqual((self.top / "tools/setup.calls").read_text(),
                          "setup test\nquick\nsetup \n")
 
-    def test_the_summary_repeats_each_retry(self):
-        self.assertIn("repeated after a stall:\n  A.b: the machine stalled for 2.3 s\n",
+    def test_the_summary_counts_and_lists_each_retry(self):
+        self.assertIn("retries (2):\n  A.b: the machine stalled for 2.3 s (attempt 2 of 3)\n"
+                      "  wave seed=1: [dns] late (attempt 2 of 4)\n",
                       self.expect(["stalled"], 0, "2 passed, 0 failed"))
 
     def test_a_script_that_hangs_is_shown_as_running_and_fails(self):
