@@ -7,7 +7,7 @@ import { feathers } from '@feathersjs/feathers';
 import sync from 'feathers-sync-muster';
 
 import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
-import { DEADLINE_MS, timed } from '../../../tools/examples/testing/timing.js';
+import { DEADLINE_MS, neverRetried, timed } from '../../../tools/examples/testing/timing.js';
 import released from './0.9.0/index.cjs';
 
 let cluster;
@@ -67,7 +67,7 @@ test('teardown waits for the records of a bulk call', async (t) => {
     await notes.create(Array.from({ length: 3_000 }, (_, id) => ({ id })));
     await here.teardown();
     assert.deepEqual(errors.calls.map((call) => call.arguments.join(' ')), []);
-    await arrive(3_000);
+    await neverRetried(() => arrive(3_000));
   });
 });
 

@@ -8,11 +8,14 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
 import { Muster } from '../client/index.js';
-import { DEADLINE_MS } from './timing.js';
+import { DEADLINE_MS, reportCrash } from './timing.js';
 
 export const PROGRAM = process.env.MUSTER_PROGRAM;
 // The flag for an agent that must be reported as failed soon after it is killed.
 export const FAILS_AT_ONCE = '--restart-grace=0s';
+
+const CRASH_SIGNAL = /^SIG(ABRT|BUS|FPE|ILL|SEGV|SYS|TRAP)$/;
+const CRASH_REPORT = /(ERROR|WARNING): \w+Sanitizer|:\d+: runtime error: |event\W+agent\.crashed/;
 
 const children = new Set(); // end with us
 process.on('exit', () => children.forEach((child) => child.kill()));
@@ -26,12 +29,17 @@ export async function start(command, args, isReady, environment = {}) {
     for (const stream of [child.stdout, child.stderr]) {
       createInterface(stream).on('line', (line) => {
         said.push(line);
+        if (CRASH_REPORT.test(line)) reportCrash(`${command} has crashed: ${line}`);
         if (isReady.test(line)) resolve();
       });
     }
     child.on('error', reject);
-    child.on('exit', (code) => {
+    child.on('exit', (code, signal) => {
       children.delete(child);
+      // Other programs can abort because of a stall, as HAProxy's watchdog does.
+      if ([PROGRAM, Cluster.program].includes(command) && CRASH_SIGNAL.test(signal)) {
+        reportCrash(`${command} has crashed with ${signal}:\n${said.slice(-20).join('\n')}`);
+      }
       reject(new Error(`${command} ended with ${code}:\n${said.slice(-20).join('\n')}`));
     });
   });

@@ -10,6 +10,27 @@ const ATTEMPTS = 3;
 
 const seconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
 
+// A crash, or a loss or duplicate that the guarantees forbid. No stall excuses it.
+export class SafetyError extends Error {}
+
+// Runs assertions about lost or duplicated data, so that `timed` does not retry their failure.
+export async function neverRetried(check) {
+  try {
+    return await check();
+  } catch (error) {
+    throw new SafetyError(error.message, { cause: error });
+  }
+}
+
+const crashes = [];
+
+// Fails the test file, even if none of its tests notices the crash.
+export function reportCrash(text) {
+  crashes.push(text);
+  console.error(text);
+  if (crashes.length === 1) process.on('exit', () => { process.exitCode = 1; });
+}
+
 // Runs the part of the test `t` that depends on real time. If `body` fails, and the machine stalled
 // for more than `stallMs` meanwhile, it runs again. With `disk`, a slow disk is a stall, too.
 //
@@ -20,11 +41,13 @@ export async function timed(t, { stallMs, disk = false, Meter = StallMeter }, bo
   for (let number = 1; ; number += 1) {
     const meter = await Meter.start(disk);
     const cleanups = [];
+    const earlierCrashes = crashes.length;
     try {
       return await body({ after: (action) => cleanups.unshift(action), begin: () => meter.take() });
     } catch (error) {
       const stall = await meter.take();
-      if (stall <= stallMs) throw error;
+      if (crashes.length > earlierCrashes) throw new SafetyError(crashes.at(-1), { cause: error });
+      if (stall <= stallMs || error instanceof SafetyError) throw error;
       longest = Math.max(longest, stall);
       if (number === ATTEMPTS) {
         throw new Error(`the machine stalled during all ${ATTEMPTS} attempts (longest stall: `

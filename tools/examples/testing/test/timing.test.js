@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { StallMeter } from '../stalls.js';
-import { timed } from '../timing.js';
+import { neverRetried, timed } from '../timing.js';
 
 // Runs a body that fails `failures` times, with a meter that reports `stalls` in turn.
 async function run(t, stalls, failures, setUp = () => {}) {
@@ -67,3 +67,28 @@ test('the meter reports a time in which its process did not run', async (t) => {
     sleep 0.6; kill -CONT $PPID`]);
   assert.ok(await meter.take() > 300);
 });
+
+test('a lost event is final despite a stall', async (t) => {
+  const lose = () => neverRetried(() => assert.fail('lost'));
+  assert.deepEqual(await run(t, [9_000], 0, lose), { result: 'lost', steps: ONCE, printed: [] });
+});
+
+// Node stands in for the agent. The script runs in another process, because it must fail.
+for (const [name, crash] of Object.entries({
+  'a fatal signal': 'process.kill(process.pid, "SIGBUS")',
+  'a sanitizer report': 'console.error("==1==ERROR: AddressSanitizer: SEGV"); process.exit(1)',
+})) {
+  test(`${name} is not retried, and fails a script that ignores it`, async () => {
+    const script = `
+      import { start } from '${new URL('../cluster.js', import.meta.url)}';
+      import { timed } from '${new URL('../timing.js', import.meta.url)}';
+      const Meter = { start: () => ({ take: () => 9000, stop() {} }) };
+      await timed({}, { stallMs: 1, Meter }, async () => {
+        console.log('attempt');
+        await start(process.execPath, ['-e', '${crash}'], /never/);
+      }).catch(() => {});`;
+    const ended = promisify(execFile)(process.execPath, ['--input-type=module', '-e', script],
+      { env: { ...process.env, MUSTER_PROGRAM: process.execPath } });
+    await assert.rejects(ended, { code: 1, stdout: 'attempt\n', stderr: /has crashed/ });
+  });
+}
