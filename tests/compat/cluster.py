@@ -1,5 +1,6 @@
 """Five hosts, and what each of them must show."""
 
+import contextlib
 import os
 import subprocess
 import tempfile
@@ -31,9 +32,9 @@ class Cluster:
         return self
 
     def __exit__(self, *_):
-        for host in self.hosts:
-            host.close()
-        self.folder.cleanup()
+        with self.folder, contextlib.ExitStack() as closing:  # close() fails after a crash
+            for host in self.hosts:
+                closing.callback(host.close)
 
     def start(self, program, mark):
         for host in self.hosts:
@@ -85,15 +86,17 @@ class Cluster:
     # ---- what all agents show ----
 
     def expect_whole(self):
-        """Waits until each agent shows all hosts as they are."""
+        """Waits until each agent shows all hosts as they are. No stall explains a lost value."""
+        with timing.never_retried():
+            agents.wait_for(lambda: self.difference(only="retained events"))
         agents.wait_for(self.difference)
 
-    def difference(self):
+    def difference(self, only=None):
         views = {host.name: self.view(host) for host in self.hosts}
         wanted = self.wanted({name: view["runs"].get(name) for name, view in views.items()})
         for name, view in views.items():
             for part, value in wanted.items():
-                if view[part] != value:
+                if only in (None, part) and view[part] != value:
                     return f"{name} shows the {part} {view[part]}, not {value}"
         return ""
 

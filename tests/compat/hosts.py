@@ -95,6 +95,8 @@ class Host(agents.AgentHost):
     def close(self):
         for worker in self.workers:
             worker.stopping.set()
-        super().close()
-        for worker in self.workers:
-            worker.thread.join()
+        try:
+            super().close()
+        finally:
+            for worker in self.workers:
+                worker.thread.join()

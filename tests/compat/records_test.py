@@ -14,6 +14,7 @@ from tests.harness import timing
 HERE = Path(__file__).resolve().parent
 # The recorded steps cannot change, and some give a command only 2 s.
 STALL_LIMIT = 1
+STORED = "stored.txt"
 
 
 class Record(unittest.TestCase):
@@ -37,7 +38,13 @@ class Record(unittest.TestCase):
 
     @timing.test(limit=STALL_LIMIT)
     def test_data_folders(self) -> None:
-        self.expect_all_of("stored.txt", steps.stored(self.record, self.program))
+        found, recorded = steps.stored(self.record, self.program), facts.read(self.record / STORED)
+        # A read of events or values that has not timed out cannot have been late.
+        reads = {step: each for step, each in recorded.items()
+                 if ("retained" in step or "--cursor" in step) and "exit code 4" not in found[step]}
+        with timing.never_retried():
+            self.assertEqual(facts.lost(reads, found), [])
+        self.expect_all_of(STORED, found)
 
 
 class RecordWithLibrary(Record):

@@ -93,8 +93,9 @@ def player_for(record: Path, program: str) -> Iterator[Player]:
         try:
             yield player
         finally:
-            for host in player.hosts.values():
-                host.close()
+            with contextlib.ExitStack() as closing:  # close() fails after a crash
+                for host in player.hosts.values():
+                    closing.callback(host.close)
 
 
 def stored(record: Path, program: str) -> facts.Facts:

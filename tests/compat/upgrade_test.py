@@ -58,6 +58,23 @@ class Upgrade(unittest.TestCase):
     @timing.test(limit=STALL_LIMIT, disk=tempfile.gettempdir())
     def test_1_an_upgrade_and_a_rollback_miss_no_member_or_service(self):
         self.start_new_cluster()
+        try:
+            self.upgrade_and_roll_back()
+        except Exception:
+            self.check_events_of_failed_attempt()
+            raise
+
+    def check_events_of_failed_attempt(self):
+        """A retry replaces the cluster, so the later tests would not see what this one has lost."""
+        received = {host.name: host.reader.events() for host in self.cluster.hosts}
+        for host in self.cluster.hosts:
+            with contextlib.suppress(OSError, agents.Failure):  # its agent can be down
+                host.sender.stop()
+        with timing.never_retried():
+            for name, events in received.items():
+                self.expect_none_skipped(name, events)
+
+    def upgrade_and_roll_back(self):
         self.replace_all(self.new_program, "new",
                          [self.cluster.restart_released, self.cluster.kill_released])
         self.replace_all(self.released_program, "back", [self.cluster.kill, self.cluster.restart])
@@ -79,8 +96,7 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(glob.glob(f"{host.data}/*.damaged*"), [])
 
     def expect_all_events(self, reader):
-        senders = {host.name: host.sender for host in self.cluster.hosts}
-        sent = {name: sender.sent for name, sender in senders.items()}
+        sent = {host.name: host.sender.sent for host in self.cluster.hosts}
 
         def missing():
             last = {name: int(each[-1].get("payload", 0)) for name, each in reader.events().items()}
@@ -88,13 +104,17 @@ class Upgrade(unittest.TestCase):
 
         agents.wait_for(missing)
         reader.stop()
-        for name, events in reader.events().items():
-            sender, what = senders[name], f"the events of {name} on {reader.host.name}"
+        self.expect_none_skipped(reader.host.name, reader.events())
+
+    def expect_none_skipped(self, receiver, events_by_sender):
+        senders = {host.name: host.sender for host in self.cluster.hosts}
+        for name, events in events_by_sender.items():
+            sender, what = senders[name], f"the events of {name} on {receiver}"
             numbers = [int(each["payload"]) for each in events if each["type"] == "user"]
             self.assertEqual([pair for pair in zip(numbers, numbers[1:]) if pair[0] >= pair[1]], [],
                              f"{what} are out of order")
-            self.assertEqual(sender.sequences.keys() - numbers - sender.unsaved, set(),
-                             f"{what} are incomplete")
+            due = set(range(1, max(numbers, default=0)))
+            self.assertEqual(due - set(numbers) - sender.unsaved, set(), f"{what} are incomplete")
             unsaved = {sender.sequences[number] for number in sender.unsaved}
             for gap in (each for each in events if each["type"] != "user"):
                 self.assertLessEqual({gap["first"], gap["last"]}, unsaved, f"{what} have a gap")
