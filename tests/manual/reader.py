@@ -77,9 +77,6 @@ class Host(hosts.Host):
         super().power_off()
         self.start()
 
-    def journal(self):
-        return self.run("journalctl --output cat | iconv -cf utf8 -t utf8", check=False)
-
     def write(self, path, text, append=False, make_folder=True):
         """Files outside the home folder are written as root. An existing file keeps its rights."""
         path = path.removeprefix("~/").removeprefix(f"/home/{USER}/")
@@ -99,6 +96,7 @@ class Host(hosts.Host):
         code, _, output = said.partition("\n")
         if not code.isdigit():
             return -1, f"{self.name} does not run: {said}"
+        self.note_crash(command, int(code))
         return 0 if code == "141" else int(code), output
 
     def expect(self, command, text=""):
@@ -107,6 +105,7 @@ class Host(hosts.Host):
 
         def holds():
             said[:] = self.run(f"({command}\n) 2>&1; printf '\\n%s' $?").rsplit("\n", 1)
+            self.note_crash(command, int(said[1]))
             return said[1] == "0" and text in said[0]
         try:
             wait_for(holds, f"{self.name}: {command} succeeds" + f" with '{text}'" * bool(text))
@@ -146,6 +145,7 @@ class Job:
     def check(self):
         code = self._read("code")
         if code.isdigit() and code not in ENDED_IN_ORDER:
+            self.host.note_crash(self.block.text, int(code))
             raise Fault(self.block.line, f"on {self.host.name}, in the background: exit code {code}"
                         f"\n$ {self.block.text}{self.output()}")
 

@@ -17,6 +17,7 @@ import words
 from blocks import Fault
 from checks import markdown
 from tests.harness import timing
+from tests.harness.agents import SafetyFailure
 
 NOT_INSTALLED = ("README", "start", "install")
 # The commands run as they are written, so their default timeouts apply. The shortest are 2 s.
@@ -63,6 +64,8 @@ class Trial:
             yield
         except Fault as fault:
             self.faults.append(fault)
+        except SafetyFailure:
+            raise  # through the retries
         except Exception:
             self.faults.append(Fault(self.line, traceback.format_exc().rstrip()))
 
@@ -124,8 +127,8 @@ class Trial:
             timing.run(f"manual {self.name}", attempt, self.stall_limit, tempfile.gettempdir())
         except PageFailed:
             pass
-        except AssertionError as stalled:
-            self.faults.append(Fault(self.line, str(stalled)))
+        except AssertionError as final:
+            self.faults.append(Fault(self.line, str(final)))
 
     def _follow(self, found, helper, root):
         steps = self._steps(found, helper)

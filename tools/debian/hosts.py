@@ -7,19 +7,27 @@ import contextlib
 import errno
 import fcntl
 import os
+import re
 import select
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.append(os.path.dirname(os.path.dirname(HERE)))
+
+from tests.harness import agents  # noqa: E402
+
 MIRROR = "http://deb.debian.org/debian"
 DEADLINE = 120  # seconds; it only detects a hang, so load must not be able to reach it
 CACHE_DAYS = 30  # later, Debian can have newer packages
 # Ignored signals are inherited: SIGHUP from nohup, and SIGINT and SIGQUIT from `&` in a script.
 AS_AFTER_LOGIN = ("env", "--default-signal")
+KILLED_UNIT = re.compile(r"^(muster\S*): \w+ process exited, code=(?:killed|dumped), status=(\d+)",
+                         re.MULTILINE)
 
 
 def call(*command, **options):
@@ -67,6 +75,7 @@ class Host:
         self._network = f"{lan.prefix}-{name}"
         self._disk = os.path.join(lan.folder, name)
         self._root = lan.root
+        self._crashes = lan.crashes
         self._boot = None
         self._pid = None
         self._systemd = None  # a descriptor of that process
@@ -93,6 +102,8 @@ class Host:
 
     def power_off(self):
         """All processes end at once. The disk stays."""
+        if self._systemd is not None and self._boot.poll() is None:
+            self.note_crashes_in_journal()
         if self._boot is not None:
             self._boot.send_signal(signal.SIGKILL)
             self._boot.wait()
@@ -102,6 +113,23 @@ class Host:
             select.select([self._systemd], [], [], DEADLINE)
             os.close(self._systemd)
             self._systemd = None
+
+    def journal(self):
+        return self.run(f"timeout {DEADLINE} journalctl --output cat | iconv -cf utf8 -t utf8",
+                        check=False)
+
+    def note_crashes_in_journal(self):
+        journal = self.journal()
+        self.note_crash("a unit", output=journal)
+        for unit, number in KILLED_UNIT.findall(journal):
+            self.note_crash(unit, 128 + int(number))
+
+    def note_crash(self, what, shell_code=0, output=""):
+        """A crash fails the test when its Lan ends, even if a command or an attempt is repeated."""
+        try:
+            agents.check_for_crash(f"{self.name}: {what}", 128 - shell_code, output)
+        except agents.SafetyFailure as crash:
+            self._crashes.append(str(crash))
 
     def run(self, command, check=True, user="root", online=False):
         """The output of a shell command, without the last line end.
@@ -114,6 +142,7 @@ class Host:
              "--init-groups", f"--reuid={user}", f"--regid={user}", *AS_AFTER_LOGIN,
              "sh", "-c", f"cd; export DEBIAN_FRONTEND=noninteractive; {command}"],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.note_crash(command, done.returncode if done.returncode >= 0 else 128 - done.returncode)
         if check and done.returncode != 0:
             raise AssertionError(f"{self.name}: {command}: exit code {done.returncode}\n"
                                  f"{done.stdout}")
@@ -133,6 +162,7 @@ class Lan:
         self.prefix = f"muster{os.getpid()}"
         self.folder = None
         self.root = root or debian_root()
+        self.crashes = []
         self._hosts = []
         self._networks = []
 
@@ -150,6 +180,8 @@ class Lan:
             call("ip", "netns", "delete", network)
         wait_for(self._remove_groups, "the end of all processes of the hosts")
         shutil.rmtree(self.folder)
+        if self.crashes:
+            raise agents.SafetyFailure("\n".join(dict.fromkeys(self.crashes)))
 
     def _remove_groups(self):
         """Whether the control groups of the hosts are gone. One with a process is busy."""

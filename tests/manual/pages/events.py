@@ -4,6 +4,7 @@ import json
 
 from reader import after
 from reader import before
+from tests.harness.timing import never_retried
 
 
 @before("sudo muster events\n")
@@ -18,13 +19,18 @@ def the_reader_gets_the_next_event(page):
     reader = page.job("sudo muster events\n")
     reader.expect("hello")
     page.web1.run("muster send cache.drop user:8")
-    reader.expect("cache.drop  from web-1: user:8")
-    assert "user:7" not in reader.output()
+    with never_retried():
+        reader.expect("cache.drop  from web-1: user:8")
+        assert "user:7" not in reader.output()
 
 
 @after("--cursor audit", nth=2)
 def the_cursor_has_kept_the_event(page):
-    assert "sent while nobody reads" in page.output, page.output
+    note = "sent while nobody reads"
+    if note not in page.output:  # if the reader was only late, the cursor still has the event
+        with never_retried():
+            page.web2.expect("muster events --type user --cursor audit --timeout 3s; true", note)
+    assert note in page.output, page.output
 
 
 @before("muster send nginx.reload")
@@ -39,7 +45,9 @@ def the_command_ran_as_root(page):
 
 @after("muster retained file")
 def the_file_is_whole(page):
-    assert page.web1.run("cat /etc/os-release") in page.output, page.output
+    original = page.web1.run("cat /etc/os-release")
+    with never_retried():
+        assert original in page.output, page.output
 
 
 @after("--key dark-mode --retain", nth=2)
