@@ -11,7 +11,7 @@ from pathlib import Path
 
 from bench.dns.queries import spread
 from hosts import DNS_PORT, DOMAIN, PORT, SERVICE, Host, Subject, Table, wait_until
-from tests.dns import unpacked
+from tests.harness import unpacked
 from tests.harness.agents import DEADLINE, Failure
 
 INSTANCES = 10

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from bench.dns.queries import spread
 from hosts import CHECK_S, DNS_PORT, DOMAIN, PORT, SERVICE, Host, Subject, Table, wait_until
-from tests.dns import unpacked
+from tests.harness import unpacked
 from tests.harness.agents import DEADLINE, Failure, wait_for
 
 APP = str(Path(__file__).with_name("app.py"))

@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Sequence
 
 from tests.compat import tomorrow
-from tests.dns import unpacked
+from tests.harness import unpacked
 from tests.harness.agents import AgentHost, Failure
 from tests.harness.networks import enter_own_network
 

@@ -1,4 +1,4 @@
-// A preloaded library for tests/life/crashes_test.py. At SIGUSR1, it calls the function that $FAULT
+// A preloaded library for tests/system/agent. At SIGUSR1, it calls the function that $FAULT
 // names.
 
 #define _GNU_SOURCE

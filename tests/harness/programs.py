@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 from pathlib import Path
 
 TOP = str(Path(__file__).resolve().parents[2])
@@ -22,3 +23,16 @@ def build(source: str, target: str = "src/cli:muster") -> str:
 def tested() -> str:
     """The program that MUSTER_PROGRAM names. Without that variable, it is built."""
     return os.path.abspath(os.environ.get(TESTED) or os.environ.get("MUSTER_PROGRAM") or build(TOP))
+
+
+def library() -> str:
+    """The library that MUSTER_LIBRARY names, or the one in BAZEL_BIN. Otherwise, it is built."""
+    if given := os.environ.get("MUSTER_LIBRARY"):
+        path = given
+    elif built := os.environ.get("BAZEL_BIN"):
+        path = f"{built}/src/embed/libmuster.so.0"
+    else:
+        path = build(TOP, "src/embed:libmuster.so.0")
+    if not os.path.isfile(path):
+        sys.exit(f"the library {path} is missing\n  try: bazel build //src/embed:libmuster.so.0")
+    return os.path.abspath(path)

@@ -124,7 +124,7 @@ TEST(PostgresqlErrorTest, EachCauseOfAFailedLoginHasItsOwnRemedy) {
   EXPECT_EQ(PostgresqlStatementError("XX000", "something new").remedy, "");
 }
 
-// tests/life/poolers_test.py gets the common ones from a real PgBouncer.
+// tests/system/datastores gets the common ones from a real PgBouncer.
 TEST(PostgresqlErrorTest, EachErrorOfPgBouncerHasItsRemedy) {
   const struct {
     const char* text;

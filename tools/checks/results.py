@@ -57,8 +57,11 @@ def count_cases(label, status, xml, log="", repeat=str):
         name = ".".join(filter(None, [case.get("classname"), case.get("name")]))
         if (failure := case.find("failure")) is not None:
             fail(name, name, failure.text)
-        elif (error := case.find("error")) is not None:  # from Bazel, for a program without XML
-            fail(f"({error.get('message')})")
+        elif (error := case.find("error")) is not None:
+            if case.get("classname"):  # from pytest, for a fixture or an import
+                fail(name, name, error.text)
+            else:  # from Bazel, for a program without XML
+                fail(f"({error.get('message')})")
         elif case.find("skipped") is not None or case.get("result") == "skipped":
             fail(f"{name} (skipped)", name)
         elif case.get("status") != "notrun":

@@ -50,8 +50,9 @@ _CLANG, _THREADS = (f"test --build_tests_only --config={name}" for name in ("cla
 _TAGGED = {
     "quick": "unit tests, scenarios, and each main function with real agents and datastores",
     "unit": "unit tests, scenarios, property tests and the simulator",
+    "system": "all of tests/system: real agents, by feature (needs root)",
     "smoke": "each main function with real agents and datastores",
-    "life": "crashes, power cuts and address changes in small clusters (needs root)",
+    "life": "the system tests that need no further packages (needs root)",
     "e2e": "real agents in network namespaces, attacks, and real datastores",
     "api": "the generated reference matches the program",
     "examples": "the JavaScript packages, and the examples for nginx, HAProxy and Serf",
@@ -82,7 +83,7 @@ STAGES = {
                    Bazel("bench", "//bench/...", "test")),
     "rest": Stage("'bazel test //...', without the stage quick", Bazel("-quick", command="test")),
     "threads": Stage("real agents, the runtime and the library under the thread sanitizer", Bazel(
-        targets="//tests/smoke //tests/unit/embed //tests/unit/runtime", command=_THREADS)),
+        targets="//tests/system:basics //tests/unit/embed //tests/unit/runtime", command=_THREADS)),
     "checked": Stage("tests and fuzzer inputs under the address and undefined-behaviour sanitizers",
                      Bazel(targets=_SANITIZED, command=_CLANG)),
     "layers": Stage("each included header belongs to a declared dependency",
@@ -92,7 +93,7 @@ STAGES = {
     "package": Stage("the Debian packages on clean hosts (needs root)",
                      Script("tools/debian/test")),
     "supervisors": Stage("muster run under systemd and supervisord (needs root)",
-                         Script("tests/stacks/supervisors")),
+                         Script("tests/system/deploy/supervisors")),
     "bazel": Stage("Muster as a dependency of another workspace",
                    Script("tools/bazel/test Bazel4Test")),
     "modules": Stage("Bazel 7 and 9, and Muster as a module (only with micromamba)",
@@ -105,14 +106,14 @@ STAGES = {
     "long-checked": Stage("further tests under the other sanitizers", Bazel(
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
     "long-stacks": Stage("all application stacks under muster run (needs root)",
-                         Bazel(targets="//tests/stacks:long"), "stacks"),
+                         Bazel(targets="//tests/system:deploy_long"), "stacks"),
     "long-clients": Stage("the tests of the released JavaScript packages, with this agent "
                           "(needs root)", Bazel(targets="//tests/compat:long_clients")),
     "conda": Stage(
         "the manual's recipes with conda-forge's nginx, Traefik and Prometheus (needs root)",
-        Script("tests/balancers/run --conda")),
+        Script("tests/system/run balancers --conda")),
     "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
-        targets="//tests/life",
+        targets="//tests/system:storage",
         command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
     "files": Stage("compiles each source separately, which shows missing includes", Bazel(
         targets="//src/...", command="build --config=files --output_groups=compilation_outputs")),

@@ -1,4 +1,4 @@
-// `register`, `resolve` and `fetch` with a real agent. tests/clients covers cluster faults.
+// `register`, `resolve` and `fetch` with a real agent. tests/system covers cluster faults.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-"""A service to look up. tests/dns runs the settings of the resolvers and of HAProxy."""
+"""A service to look up. tests/system/dns runs the settings of the resolvers and of HAProxy."""
 
 from reader import after
 

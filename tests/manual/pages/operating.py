@@ -74,9 +74,9 @@ def compare_files(page):
         muster -q wait --for 'count>=1' --timeout 1m --agent /tmp/plain/agent.sock &&
         ls /tmp/plain; kill $!""").split())
     fleeting = {"identity.new", "presence.db-journal"}  # they are there only for a moment
-    fleeting.add("events.db-pending")  # see tests/life/stalls_test.py
+    fleeting.add("events.db-pending")  # see tests/system/storage
     fleeting.add("tries")  # only a host with a handler has it
-    # See tests/life/clusters_test.py.
+    # See tests/system/clusters.
     fleeting.update(("cluster.json", "former-peers.json", "last-change.json",
                      "events-of-staging.db"))
     fleeting.update(("members.jsonl.changes", "maintenance.json"))  # see tests/compat

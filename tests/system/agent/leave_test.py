@@ -1,0 +1,84 @@
+"""A graceful stop delivers the events that the agent has accepted, or warns."""
+
+import shlex
+
+from tests.harness import timing
+from tests.harness.rack import DEADLINE, RackTest, until
+from tests.system.supervision.programs_test import children, write
+
+WARNING = "may be undelivered"
+
+
+class LeaveTest(RackTest):
+    @timing.test(limit=0.3)
+    def test_a_large_value_that_was_just_sent_survives_the_stop(self):
+        stays, *others = self.rack.start(3)
+        for host, stop in zip(others, (lambda: others[0].succeeds("leave"), others[1].stop)):
+            value = host.name * 450_000
+            host.sh("tc qdisc add dev eth0 root tbf rate 40mbit burst 64k latency 50ms")
+            self.assertEqual(host.run("send file - --key k --retain", stdin=value)[0], 0)
+            stop()
+            self.assertEqual(host.agent.wait(DEADLINE), 0)
+            self.assertNotIn(WARNING, host.log())
+            until(lambda: stays.run("retained file --key k --raw") == (0, value))
+
+    def test_a_leave_warns_of_an_event_that_no_peer_has(self):
+        peer, host = self.rack.start(2)
+        peer.drop("iif eth0")
+        host.succeeds("send note lost")
+        self.assertIn(WARNING, host.muster("leave"))
+        until(lambda: WARNING in host.log())
+
+    def test_a_leave_does_not_warn_of_a_delivered_event_or_on_a_single_host(self):
+        peer, host = self.rack.start(2)
+        host.succeeds("send note delivered --wait all")
+        peer.drop("iif eth0")
+        single = self.rack.add()
+        single.flags = []
+        single.start()
+        single.succeeds("send note local")
+        for each in host, single:
+            self.assertRegex(each.muster("leave"), f"^0 (?!.*{WARNING})")
+
+    def test_a_leave_returns_after_the_exit_and_one_signal_does_not_interrupt_it(self):
+        token = write(f"{self.rack.folder}/token", "a1" * 16, 0o600)
+        tokens = write(f"{self.rack.folder}/tokens", f"operate {'a1' * 16}", 0o600)
+        # A datastore that does not respond delays the exit.
+        host = self.rack.add("--datastore=redis://127.0.0.1", "--http=127.0.0.1:80",
+                             f"--http-tokens={tokens}")
+        host.drop("tcp dport 6379")
+        for command in (host.command("leave"), [self.rack.program, "leave", f"--token-file={token}",
+                                                "--agent=http://127.0.0.1:80"]):
+            host.start()
+            self.assertEqual(host.spawn(*command).wait(DEADLINE), 0)
+            self.assertEqual(host.agent.poll(), 0)
+        host.start()
+        host.get("/v1/leave", "POST")
+        until(lambda: "id" in host.get("/v1/status"), False)
+        host.agent.terminate()
+        self.assertEqual(host.agent.wait(DEADLINE), 0)
+
+    def start_container(self, host, script):
+        """Returns the container's process, and the command prefix that enters the container."""
+        agent = shlex.join([host.program, "agent", *host.all_flags()])
+        host.agent = host.spawn("unshare", "--pid", "--fork", "--kill-child", "--mount-proc",
+                                "sh", "-c", f"{agent} & {script}")
+        host.says("status", 0)
+        init, = children(host.agent.pid)
+        return host.agent, ["nsenter", "--pid", "--mount", f"--target={init}"]
+
+    @timing.test(limit=0.1)
+    def test_a_leave_survives_a_container_that_stops_with_the_agent(self):
+        host = self.rack.add()
+        for _ in range(5):
+            container, enter = self.start_container(host, "wait $!")
+            self.assertEqual(host.spawn(*enter, *host.command("leave")).wait(DEADLINE), 0)
+            self.assertEqual(container.wait(DEADLINE), 0)
+
+    def test_an_agent_can_start_right_after_a_leave_in_a_container(self):
+        # A datastore that does not respond delays the exit.
+        host = self.rack.add("--datastore=redis://127.0.0.1")
+        host.drop("tcp dport 6379")
+        _, enter = self.start_container(host, "exec sleep 999")
+        self.assertEqual(host.spawn(*enter, *host.command("leave")).wait(DEADLINE), 0)
+        host.start()

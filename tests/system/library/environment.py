@@ -1,0 +1,23 @@
+"""Finds or fetches what the tests need, while the machine's network is there."""
+
+import json
+
+from tests.compat import releases
+from tests.harness import conda
+from tests.harness import programs
+
+# Debian has 3.21. conda-forge has this version also as a static archive.
+OTHER_PROTOBUF = "6.33.5"
+# Released agents of this format and of later ones run beside the library.
+OLDEST_FORMAT = 3
+
+
+def variables(options):
+    if options.released:
+        agents = {commit: releases.program(commit)
+                  for version, commit in releases.COMMITS.items() if version >= OLDEST_FORMAT}
+        libraries = {commit: releases.library_folder(commit) for commit in releases.WITH_LIBRARY}
+        return {"TESTED_LIBRARY": programs.library(), "RELEASED_AGENTS": json.dumps(agents),
+                "RELEASED_LIBRARIES": json.dumps(libraries)}
+    return {"TESTED_LIBRARY": programs.library(),
+            "OTHER_PROTOBUF": conda.install("libprotobuf-static", OTHER_PROTOBUF)}
