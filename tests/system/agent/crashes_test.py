@@ -60,7 +60,7 @@ class CrashTest(RackTest):
         self.assertEqual(host.agent.wait(DEADLINE), -number)
 
     @timing.test(limit=1)
-    def test_the_manuals_command_resolves_the_backtrace_of_a_stripped_program(self):
+    def test_the_manuals_command_resolves_the_backtrace_of_a_stripped_binary(self):
         folder = self.rack.folder
         build_id = output_of(TOP / "tools/debian/debug-file", self.rack.program, f"{folder}/debug")
         output_of("strip", "-o", f"{folder}/stripped", self.rack.program)
@@ -124,7 +124,7 @@ class CrashTest(RackTest):
         self.expect_end(host, signal.SIGBUS)
         self.assertEqual(fields_of(read(path), "agent.crashed")["signal"], "SIGBUS")
 
-    def test_a_full_standard_error_does_not_keep_a_crashed_agent_alive(self):
+    def test_a_full_stderr_pipe_does_not_keep_a_crashed_agent_alive(self):
         path = f"{self.rack.folder}/pipe"
         os.mkfifo(path)
         pipe = os.open(path, os.O_RDWR | os.O_NONBLOCK)
@@ -138,7 +138,7 @@ class CrashTest(RackTest):
         self.expect_end(host, signal.SIGFPE)
 
     @timing.test(limit=1)
-    def test_a_crash_of_process_one_is_logged(self):
+    def test_a_crash_is_logged_when_muster_runs_as_pid_1(self):
         host = self.add()
         host.before += ["unshare", "--pid", "--fork", "--kill-child"]
         host.start()
@@ -149,7 +149,7 @@ class CrashTest(RackTest):
         self.assertEqual(host.agent.wait(DEADLINE), 128 + signal.SIGABRT)
         self.assertIn("muster+0x", fields_of(host.log(), "agent.backtrace")["frames"])
 
-    def test_a_sanitizer_keeps_its_handler(self):
+    def test_the_address_sanitizer_keeps_its_signal_handler(self):
         host = self.add()
         host.start(f"LD_PRELOAD={output_of('gcc', '-print-file-name=libasan.so')}",
                    "ASAN_OPTIONS=symbolize=0")

@@ -3,15 +3,15 @@
 import shlex
 
 from tests.harness import timing
+from tests.harness.machine import children, write
 from tests.harness.rack import DEADLINE, RackTest, until
-from tests.system.supervision.programs_test import children, write
 
 WARNING = "may be undelivered"
 
 
 class LeaveTest(RackTest):
     @timing.test(limit=0.3)
-    def test_a_large_value_that_was_just_sent_survives_the_stop(self):
+    def test_a_large_retained_value_sent_just_before_a_stop_is_delivered(self):
         stays, *others = self.rack.start(3)
         for host, stop in zip(others, (lambda: others[0].succeeds("leave"), others[1].stop)):
             value = host.name * 450_000
@@ -20,16 +20,17 @@ class LeaveTest(RackTest):
             stop()
             self.assertEqual(host.agent.wait(DEADLINE), 0)
             self.assertNotIn(WARNING, host.log())
-            until(lambda: stays.run("retained file --key k --raw") == (0, value))
+            with timing.never_retried():
+                until(lambda: stays.run("retained file --key k --raw") == (0, value))
 
-    def test_a_leave_warns_of_an_event_that_no_peer_has(self):
+    def test_leave_warns_about_an_event_that_no_peer_has_received(self):
         peer, host = self.rack.start(2)
         peer.drop("iif eth0")
         host.succeeds("send note lost")
         self.assertIn(WARNING, host.muster("leave"))
         until(lambda: WARNING in host.log())
 
-    def test_a_leave_does_not_warn_of_a_delivered_event_or_on_a_single_host(self):
+    def test_leave_does_not_warn_about_a_delivered_event_or_on_a_single_host(self):
         peer, host = self.rack.start(2)
         host.succeeds("send note delivered --wait all")
         peer.drop("iif eth0")
@@ -40,7 +41,7 @@ class LeaveTest(RackTest):
         for each in host, single:
             self.assertRegex(each.muster("leave"), f"^0 (?!.*{WARNING})")
 
-    def test_a_leave_returns_after_the_exit_and_one_signal_does_not_interrupt_it(self):
+    def test_leave_returns_after_the_agent_exits_and_sigterm_does_not_interrupt_it(self):
         token = write(f"{self.rack.folder}/token", "a1" * 16, 0o600)
         tokens = write(f"{self.rack.folder}/tokens", f"operate {'a1' * 16}", 0o600)
         # A datastore that does not respond delays the exit.
@@ -68,7 +69,7 @@ class LeaveTest(RackTest):
         return host.agent, ["nsenter", "--pid", "--mount", f"--target={init}"]
 
     @timing.test(limit=0.1)
-    def test_a_leave_survives_a_container_that_stops_with_the_agent(self):
+    def test_leave_succeeds_in_a_container_that_stops_with_the_agent(self):
         host = self.rack.add()
         for _ in range(5):
             container, enter = self.start_container(host, "wait $!")

@@ -1,4 +1,4 @@
-"""A restarted agent answers probes while it still reads its data directory."""
+"""A restarted agent responds to probes while it is still reading its data directory."""
 
 import fcntl
 import os
@@ -11,7 +11,7 @@ from tests.harness.rack import save
 from tests.harness.rack import until
 
 
-class SlowRestart(RackTest):
+class SlowRestartTest(RackTest):
     def check_restart(self, *flags: str) -> None:
         slow, peer = self.rack.add(*flags), self.rack.add(*flags)
         installed, gate = Path(self.rack.folder, "installed"), Path(self.rack.folder, "gate")
@@ -22,7 +22,7 @@ class SlowRestart(RackTest):
         meet([slow, peer])
         save([slow, peer])
 
-        # The script waits between the two programs, when nobody has the history open.
+        # The script waits between the old and the new agent, when neither has the history open.
         os.mkfifo(gate)
         installed.unlink()
         installed.write_text(f'#!/bin/sh\n[ "$MUSTER_HANDOVER" = trial ] || read -r _ <{gate}\n'

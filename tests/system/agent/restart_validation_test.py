@@ -1,4 +1,4 @@
-"""A restart with settings that cannot start leaves the old agent running."""
+"""`muster restart` rejects settings that cannot work, and leaves the old agent running."""
 
 import os
 import shutil
@@ -17,7 +17,7 @@ udp.bind(("", 7002))
 time.sleep(300)"""
 
 
-class RestartChecksTest(RackTest):
+class RestartValidationTest(RackTest):
     def setUp(self) -> None:
         """The agent runs as nobody, who can write to `self.own` but not to the rack's directory."""
         super().setUp()

@@ -1,4 +1,4 @@
-"""The programs that Muster starts get no descriptor that it has opened."""
+"""Child processes inherit none of Muster's file descriptors, and standard streams may be closed."""
 
 import os
 import re
@@ -24,14 +24,14 @@ SILENT_SERVER = "import socket, time; own = socket.create_server(('', 5432)); ti
 
 
 def inherited(path):
-    """What the runs of a program have listed, without standard streams and the listed folder."""
+    """The descriptors that a child process listed, except standard streams and /proc/self/fd."""
     until(lambda: "->" in read(path))
     found = re.findall(r" (\d+) -> (.*)\n", read(path))
     return sorted({f"{fd} -> {to}" for fd, to in found if int(fd) > 2 and not to.endswith("/fd")})
 
 
-def walk(rack, host, datastore, port):
-    """Runs each kind of program while the agent is connected to this port of its datastore."""
+def check_children(rack, host, datastore, port):
+    """Starts each kind of child process while the agent is connected to its datastore's port."""
     top = f"{host.data}-"
     lister = write(f"{top}list", f'#!/bin/sh\nexec ls -l /proc/self/fd >>"{top}$1"\n', 0o755)
     sh(f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=a "
@@ -69,16 +69,16 @@ def walk(rack, host, datastore, port):
     assert seen == wanted, seen
 
 
-class DescriptorsTest(RackTest):
-    def test_programs_inherit_no_descriptor_of_muster(self):
-        """Each agent has SQLite files open, too: those of its data folder."""
+class FileDescriptorsTest(RackTest):
+    def test_child_processes_inherit_no_file_descriptor_that_muster_opened(self):
+        """Each agent has SQLite files open, too: those of its data directory."""
         self.rack.start(1)
         with_redis, with_postgresql = self.rack.add(), self.rack.add()
         os.symlink("/usr/bin/redis-check-rdb", f"{self.rack.folder}/redis-server")
         with_redis.spawn(f"{self.rack.folder}/redis-server", "--save", "")
         with_postgresql.spawn(PYTHON, "-c", SILENT_SERVER)
-        walk(self.rack, with_redis, "redis://127.0.0.1", 6379)
-        walk(self.rack, with_postgresql, "postgresql://muster@127.0.0.1/muster", 5432)
+        check_children(self.rack, with_redis, "redis://127.0.0.1", 6379)
+        check_children(self.rack, with_postgresql, "postgresql://muster@127.0.0.1/muster", 5432)
 
     def test_an_agent_and_a_command_work_with_closed_standard_streams(self):
         host = self.rack.add()
