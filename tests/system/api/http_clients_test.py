@@ -1,9 +1,11 @@
 """The HTTP API as its clients and proxies see it (src/manual/api.md)."""
 
+import contextlib
 import http.client
 import json
 import resource
 import socket
+import time
 
 from tests.harness import agents
 from tests.harness.rack import DEADLINE
@@ -21,8 +23,17 @@ def stream(host: Host, last_id: str = "") -> http.client.HTTPResponse:
     return connection.getresponse()
 
 
+LISTS = ("/v1/members", "/v1/members/n1", "/v1/status", "/v1/services")
+
+
+def ask(host, path, headers):
+    connection = agents.Connection(host.socket)
+    connection.request("GET", path, headers=headers)
+    return connection.getresponse()
+
+
 class HttpClientsTest(RackTest):
-    def test_dots_are_an_ordinary_key(self) -> None:
+    def test_dot_and_dot_dot_are_valid_shard_keys(self) -> None:
         host, = self.rack.start(1)
         for key in ".", "..":
             host.says(f"owner {key}", 0, "n1")
@@ -52,7 +63,7 @@ class HttpClientsTest(RackTest):
             host.get("/v1/status")  # the agent has now seen the end of the connection
             assert request("/v1/events").recv(12) == b"HTTP/1.1 200"
 
-    def test_an_id_that_the_agent_never_issued_is_rejected(self) -> None:
+    def test_an_event_id_that_the_agent_never_issued_is_rejected(self) -> None:
         host, = self.rack.start(1)
         issued = json.loads(stream(host).readline())["id"]
         host.says("send a b", 0)
@@ -86,3 +97,51 @@ class HttpClientsTest(RackTest):
     def test_a_stream_tells_proxies_not_to_buffer_it(self) -> None:
         host, = self.rack.start(1)
         assert stream(host).getheader("X-Accel-Buffering") == "no"
+
+    def test_conditional_requests_and_event_stream_errors_suit_caches_and_browsers(self):
+        host, = self.rack.start(1)
+        whole = ask(host, "/v1/services", {})
+        same = ask(host, "/v1/services", {"If-None-Match": whole.getheader("ETag")})
+        assert (same.status, same.getheader("Content-Length")) == (304, str(len(whole.read())))
+        with socket.socket(socket.AF_UNIX) as raw:
+            raw.connect(host.socket)
+            raw.sendall(b"GET /v1/services HTTP/1.0\r\nIf-None-Match: *\r\n\r\n")
+            assert raw.makefile("rb").read().endswith(b"\r\n\r\n"), "a 304 has no body"
+
+        browser = {"Accept": "text/event-stream"}
+        unknown = {"Last-Event-ID": "999-1"}
+        assert ask(host, "/v1/events", unknown).status == 404
+        assert b"\nid:\nevent: reset\n" in ask(host, "/v1/events", browser | unknown).read()
+        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+        streams = []
+        while (stream := ask(host, "/v1/events", {})).status == 200 and len(streams) < 2000:
+            streams.append(stream)
+        refused = ask(host, "/v1/events", browser)
+        assert (stream.status, refused.status) == (429, 200)
+        assert refused.read().startswith(b"retry: 1000\nevent: unavailable\ndata: {")
+
+    def test_an_idle_keep_alive_connection_can_be_reused(self):
+        host, = self.rack.start(1)
+        connections = {path: self.enterContext(contextlib.closing(agents.Connection(host.socket)))
+                       for path in ("/v1/members", "/v1/members?index=1&wait=1ms")}
+        for pause in 0, 6:
+            time.sleep(pause)
+            for path, connection in connections.items():
+                connection.request("GET", path)
+                response = connection.getresponse()
+                response.read()
+                self.assertEqual((response.status, response.headers["Keep-Alive"]),
+                                 (200, "timeout=75"))
+
+    def test_a_long_poll_with_an_index_from_an_earlier_process_returns_immediately(self):
+        [host] = self.rack.start(1)
+        for restart in host.reinstall, host.start, host.reinstall:
+            indexes = {path: host.request("GET", path).headers["Muster-Version"] for path in LISTS}
+            host.stop()
+            restart()
+            for path, index in indexes.items():
+                # A request that waits would outlast the deadline of its connection.
+                answer = host.request("GET", f"{path}?wait={3 * DEADLINE}s&index={index}")
+                self.assertEqual(answer.status, 200)
+                self.assertNotEqual(answer.headers["Muster-Version"], index)

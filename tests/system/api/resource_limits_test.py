@@ -1,4 +1,4 @@
-"""No request stops the agent, and slow readers cost little."""
+"""Oversized requests are rejected, and slow readers use little of the agent's memory."""
 
 import json
 import re
@@ -18,9 +18,9 @@ TOO_MUCH = {
 }
 
 
-class FloodsTest(RackTest):
+class ResourceLimitsTest(RackTest):
     @with_tolerance()
-    def test_each_route_names_the_limit_that_a_request_passes(self):
+    def test_each_route_rejects_an_oversized_request_and_names_the_limit(self):
         first, second = self.rack.add(), self.rack.add()
         first.before = ["prlimit", "--data=200000000", "--cpu=20"]
         for host in self.rack.hosts:
@@ -42,7 +42,7 @@ class FloodsTest(RackTest):
                     assert status in (400, 413) and re.search(limit, text), (route, limit, text)
         assert "member.failed" not in second.log()
 
-    def test_slow_readers_share_a_long_answer(self):
+    def test_slow_readers_of_a_large_response_do_not_each_get_a_copy_in_memory(self):
         host = self.rack.add("--event-history-bytes=1GiB")
         host.start()
         for key in range(200):
