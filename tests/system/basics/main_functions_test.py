@@ -24,7 +24,7 @@ def free_port():
         return probe.getsockname()[1]
 
 
-class Case(unittest.TestCase):
+class LoopbackTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-")))
         self.port = free_port()  # this machine may run an agent on the default port
@@ -56,7 +56,7 @@ class Case(unittest.TestCase):
         agents.wait_for(lambda: text not in (result := host.run(command))[1] and result)
 
 
-class Cluster(Case):
+class ClusterTest(LoopbackTest):
     def setUp(self):
         super().setUp()
         self.a, self.b, self.c = self.add(), self.add(), self.add()
@@ -102,12 +102,12 @@ class Cluster(Case):
         self.a.succeeds("send cache.drop user:7")
         agents.wait_for(lambda: '"user:7"' not in self.c.log())
 
-    def test_a_newcomer_gets_retained_values(self):
+    def test_a_new_member_receives_retained_values(self):
         self.a.succeeds("send config midnight --key=theme --retain")
         self.expect_output(self.add(f"--join={NETWORK}.3:{self.port}"), "retained", "midnight")
 
 
-class Datastores(Case):
+class DatastoreDiscoveryTest(LoopbackTest):
     def serve(self, *command, stop=signal.SIGKILL, **options):
         server = self.enterContext(subprocess.Popen(command, stdout=subprocess.DEVNULL, **options))
         self.addCleanup(server.send_signal, stop)
@@ -117,16 +117,16 @@ class Datastores(Case):
         self.wait("count==2", first, second)
         self.expect_output(first, "presence list -o jsonl", json.dumps("n2"))
 
-    def test_sqlite(self):
+    def test_peers_are_discovered_through_sqlite(self):
         self.check_discovery_through(f"sqlite:{self.folder}/shared.db")
 
-    def test_redis(self):
+    def test_peers_are_discovered_through_redis(self):
         port = free_port()
         self.serve("redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", "",
                    executable="redis-check-rdb", cwd=self.folder)  # see tools/setup
         self.check_discovery_through(f"redis://127.0.0.1:{port}")
 
-    def test_postgresql(self):
+    def test_peers_are_discovered_through_postgresql(self):
         directory = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb")))
         data, port = self.enterContext(tempfile.TemporaryDirectory()), free_port()
         options = {"cwd": "/", "user": os.geteuid() or NOBODY}  # it does not run as root
