@@ -13,6 +13,7 @@ import subprocess
 import threading
 from pathlib import Path
 
+from tests.harness import agents
 from tests.harness import rack
 
 DRIVERS = Path(__file__).resolve().parent / "drivers"
@@ -86,7 +87,9 @@ def for_each(drivers, action):
         runs = {driver.language: pool.submit(action, driver) for driver in drivers}
     errors = {language: run.exception() for language, run in runs.items() if run.exception()}
     if errors:
-        raise AssertionError(errors) from next(iter(errors.values()))
+        is_unsafe = any(isinstance(each, agents.SafetyFailure) for each in errors.values())
+        kind = agents.SafetyFailure if is_unsafe else AssertionError
+        raise kind(errors) from next(iter(errors.values()))
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

@@ -60,7 +60,7 @@ class ConformanceTest(rack.RackTest):
         resolve(drivers, others)
         return drivers, servers
 
-    def test_restart_kill_and_emptied_data_directory(self):
+    def test_clients_recover_from_an_agent_restart_a_kill_and_a_new_data_directory(self):
         other, host = self.rack.start(2)
         offer(other)
         drivers = drivers_on(host)
@@ -100,7 +100,7 @@ class ConformanceTest(rack.RackTest):
         send(other, "emptied")
         recover("emptied")
 
-    def test_start_before_the_agent_and_exit_without_close(self):
+    def test_clients_can_start_before_the_agent_and_exit_without_closing(self):
         host = self.rack.add()
         drivers = drivers_on(host)
         for driver in drivers:
@@ -118,7 +118,7 @@ class ConformanceTest(rack.RackTest):
         until(lambda: "up" in statuses(host, "own"), False)
 
     @with_tolerance()
-    def test_partition(self):
+    def test_clients_keep_their_instances_during_a_network_partition(self):
         drivers, _ = self.start_web()
         host, *others = self.rack.hosts
         for_each(drivers, lambda driver: driver.do("watch_members"))
@@ -136,7 +136,7 @@ class ConformanceTest(rack.RackTest):
         resolve(drivers, others[1:])
 
     @timing.test(limit=0.5)  # half of the drain time
-    def test_rolling_deployment(self):
+    def test_a_rolling_deployment_loses_and_repeats_no_request(self):
         first, *others = self.rack.start(3)
 
         def scenario(caller):
@@ -166,26 +166,28 @@ class ConformanceTest(rack.RackTest):
                         break
                     time.sleep(0.002)
                 deployment.result()
-            self.assertEqual(sorted(int(path) for each in servers for path in each.requests),
-                             list(range(1, count + 1)))
+            with timing.never_retried():
+                self.assertEqual(sorted(int(path) for each in servers for path in each.requests),
+                                 list(range(1, count + 1)))
 
         for_each(drivers_on(first), scenario)
 
     @timing.test(limit=0.5)  # half of the connect timeout
-    def test_host_crash_before_its_detection(self):
+    def test_requests_fail_over_before_a_host_crash_is_detected(self):
         drivers, (survivor, _) = self.start_web(keep_alive=False)
         offer(self.rack.hosts[2], weight=256)
         for_each(drivers, lambda driver: until(
             lambda: set(driver.do("pick", name="web", count=20)), {"10.22.0.3:8080"}))
         self.rack.hosts[2].power_off()
         for_each(drivers, lambda driver: [driver.post("crashed") for _ in range(3)])
-        self.assertEqual(len(survivor.requests), 3 * len(drivers))
+        with timing.never_retried():
+            self.assertEqual(len(survivor.requests), 3 * len(drivers))
         survivor.stop()
         for_each(drivers, lambda driver: self.assertIn(
             "error", driver.attempt("call", url="http://web/", method="GET")))
 
     @with_tolerance()
-    def test_host_crash_with_pooled_connections(self):
+    def test_pooled_connections_to_a_crashed_host_are_not_reused(self):
         drivers, _ = self.start_web()
         for_each(drivers, lambda driver: [driver.post("before") for _ in range(30)])
         self.rack.hosts[2].power_off()
@@ -209,7 +211,7 @@ class ConformanceTest(rack.RackTest):
 
         for_each(drivers, scenario)
 
-    def test_choice_by_weight_zone_and_status(self):
+    def test_instances_are_chosen_by_weight_zone_and_status(self):
         drivers, _ = self.start_web()
         host, near, far = self.rack.hosts
 
@@ -267,7 +269,7 @@ class ConformanceTest(rack.RackTest):
         send(host, "missed")
         for_each(drivers_on(host), resume)
 
-    def test_token_and_tls(self):
+    def test_clients_connect_with_a_token_over_tls(self):
         folder, token = self.rack.folder, secrets.token_hex(24)
         Path(folder, "tokens").touch(0o600)
         Path(folder, "tokens").write_text(f"use {token}\n")

@@ -8,7 +8,7 @@ from tests.harness import rack
 
 
 class GoTest(rack.RackTest):
-    def test_go_idioms_and_grpc(self):
+    def test_the_go_client_and_grpc_tests_pass(self):
         program = f"{rack.TOP}/go-tests"
         subprocess.run(["go", "test", "-c", "-vet=off", "-buildvcs=false", "-o", program],
                        cwd=Path(__file__).resolve().parent / "go", check=True)

@@ -82,7 +82,7 @@ class PythonTest(rack.RackTest):
             output = self.execute("print(Muster().members()[0].name)", marker.parents[1])
             self.assertEqual(output, "n1\n")
 
-    def test_python_child_works_without_disturbing_its_parent(self):
+    def test_python_forked_child_works_without_disturbing_its_parent(self):
         self.execute("""
             muster, events = Muster(), queue.SimpleQueue()
             registration = muster.register("web", server.server_port)
@@ -108,7 +108,7 @@ class PythonTest(rack.RackTest):
         self.assertNotIn("draining", "".join(
             line for line in self.host.log().splitlines() if "web" in line))
 
-    def test_python_child_does_not_keep_a_dead_parent_registered(self):
+    def test_python_forked_child_does_not_keep_a_dead_parent_registered(self):
         self.assertEqual("gone\n", self.execute("""
             muster = Muster()
             muster.register("web", server.server_port)
