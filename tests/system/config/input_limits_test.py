@@ -1,4 +1,4 @@
-"""Input past a limit is refused (src/manual/configuration.md, "Limits")."""
+"""Input that exceeds a limit is rejected (src/manual/configuration.md, "Limits")."""
 
 import base64
 import os
@@ -8,14 +8,12 @@ import sys
 from tests.harness import agents
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
-from tests.harness.rack import meet
 from tests.harness.rack import read
 from tests.harness.rack import until
 
 MANUAL = f"{os.path.dirname(os.path.abspath(__file__))}/../../../src/manual/configuration.md"
 CAPS = "ulimit -v 400000; ulimit -t 5"  # KiB, and seconds of CPU time
 MIB = 1 << 20
-
 CHECK = "config check --data-dir=none"
 CONFIG = f"{CHECK} input"
 HTTP = f"{CHECK} --http=127.0.0.1:7980"
@@ -24,11 +22,11 @@ TEMPLATE = "feed ./input --service web --to out --once"
 HANDLER = '[[handler]]\nrun = ["/bin/true", "#"]\n'
 SERVICE = '[[service]]\nname = "s#"\nport = 1\n'
 EVENT = '[[event]]\nat = "1s"\n'
-SPARSE = object()  # a file of 8 GiB that takes no room
+SPARSE = object()  # a file of 8 GiB that uses no disk space
 
 
 def many(text, count):
-    """The text again and again, each time with another number for its '#'."""
+    """Repeats the text, and replaces '#' with the number of each repetition."""
     return "".join(text.replace("#", str(number)) for number in range(count))
 
 
@@ -140,8 +138,8 @@ def expect_refusal(host, command, words):
         command, words, run.returncode, run.stderr[:1000])
 
 
-class LimitsTest(RackTest):
-    def test_each_limit_of_a_file_is_in_the_manual_and_in_its_refusal(self):
+class InputLimitsTest(RackTest):
+    def test_each_limit_in_the_manual_is_enforced_and_named_in_the_error(self):
         table = rows_of_the_config_file() | rows_of_other_files()
         section = read(MANUAL).partition("## Limits")[2].partition("\n## ")[0]
         assert [line.strip("| ") for line in section.splitlines() if line.startswith("| ")] == [
@@ -157,7 +155,7 @@ class LimitsTest(RackTest):
                 write(f"{self.rack.folder}/input", content)
                 expect_refusal(host, command, words)
 
-    def test_a_limit_holds_for_each_certificate_of_redis(self):
+    def test_the_size_limit_applies_to_each_redis_certificate_and_key_file(self):
         large, small = f"{self.rack.folder}/large", f"{self.rack.folder}/small"
         write(large, SPARSE)
         write(small, "")
@@ -170,12 +168,12 @@ class LimitsTest(RackTest):
         for host in self.rack.hosts:
             until(lambda: "the limit is 16 MiB" in host.log())
 
-    def test_no_pipe_or_device_passes_a_limit_or_stops_an_agent(self):
+    def test_pipes_and_devices_are_rejected_where_a_regular_file_is_required(self):
         pipe = f"{self.rack.folder}/pipe"
         os.mkfifo(pipe, 0o600)
         write(f"{self.rack.folder}/empty", "")
         host = self.rack.add(f"--config={pipe}")
-        # With a password in it, the agent looks at the file a second time.
+        # With a password in it, the agent inspects the file a second time.
         host.spawn("sh", "-c", f"""echo 'datastore = "redis://:secret@127.0.0.1:1"' > {pipe}""")
         host.start()
         host.says("reload", 1, "it is a pipe")
@@ -187,50 +185,3 @@ class LimitsTest(RackTest):
                 expect_refusal(host, command.replace("#", path), "regular file")
         for flags in ("--http-tokens=pipe", "--tls-cert=empty --tls-key=pipe"):
             expect_refusal(host, f"{HTTP} {flags}", "regular file")
-
-    def test_a_hosts_file_gives_this_hosts_names_to_no_other_member(self):
-        own, other = self.rack.add(), self.rack.add()
-        other.name = "LocalHost"
-        for host, services in ((own, ["web"]), (other, ["web", "N1", "ip6-loopback"])):
-            host.start()
-            for name in services:
-                assert host.get(f"/v1/services/{name}:80", "PUT", "{}").get("status") == "up"
-        meet(self.rack.hosts)
-        until(lambda: len(own.get("/v1/services?status=up")["services"]), 4)
-        run = subprocess.run(
-            ["unshare", "--uts", "sh", "-ec", 'hostname n1; exec "$@"', "-",
-             *own.command("feed hosts --service '*' --allow-dots --to - --once")],
-            capture_output=True, text=True, timeout=DEADLINE, check=True)
-        assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
-        assert "like IP addresses: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr
-
-    def test_a_feed_does_not_wait_for_an_inherited_lock(self):
-        host = self.rack.add()
-        host.flags = []
-        host.start()
-        host.get("/v1/services/web:80", "PUT", "{}")
-        path = f"{self.rack.folder}/hosts"
-        feed = host.command(f"feed hosts --service web --once --to {path}")
-        printed = subprocess.check_output(["flock", path, *feed], stderr=subprocess.STDOUT,
-                                          text=True, timeout=DEADLINE)
-        assert printed == f"{path}: 1 instance is up\n", printed
-
-    def test_a_feed_orders_haproxy_servers_independently_of_their_ids(self):
-        host = self.rack.add()
-        host.flags = []
-        host.start()
-        path = f"{self.rack.folder}/web.cfg"
-        for port in (83, 82, 81, 84):
-            host.get(f"/v1/services/web:{port}", "PUT", "{}")
-            host.says(f"feed haproxy --service web --once --to {path}", 0)
-        servers = [line.rpartition(":")[2] for line in read(path).splitlines()[2:]]
-        assert servers == ["81 id 3", "82", "83 id 1", "84"], servers
-
-    def test_a_hosts_file_warns_about_names_that_differ_only_in_case(self) -> None:
-        first, second = self.rack.start(2)
-        # 'N2' has the same address as the member 'n2', so it changes no lookup.
-        for host, name in (first, "web"), (second, "Web"), (second, "N2"):
-            assert host.get(f"/v1/services/{name}:80", "PUT", "{}").get("status") == "up"
-        first.says("services", 0, "3 instances: 3 up")
-        first.says("feed hosts --service '*' --to - --once", 0, "10.22.0.1 n1 web",
-                   "share their addresses: 'Web', 'web';")

@@ -1,4 +1,4 @@
-"""What the check, the log, a reload and doctor report about the files of the settings."""
+"""What `config check`, `reload`, `doctor`, the log and the metrics report about config files."""
 
 import json
 import os
@@ -6,11 +6,11 @@ import re
 import signal
 from pathlib import Path
 
+from tests.harness.drop_ins import service
 from tests.harness.machine import write
 from tests.harness.rack import RackTest
 from tests.harness.rack import read
 from tests.harness.rack import until
-from tests.system.config.upkeep_test import service
 
 UNREAD = ["WEB.TOML", "web.Toml", "web.toml.txt", "web.tml", "web", "web.conf", "web.json",
           "web.toml.j2", "web.toml.disabled", "web.toml_", "web.toml.", "web,toml", "shop"]
@@ -52,7 +52,7 @@ def handlers(*matches, run='"/bin/true"'):
     return "".join(f"\n[[handler]]\nmatch = {{ {match} }}\nrun = [{run}]\n" for match in matches)
 
 
-class ConfigReportsTest(RackTest):
+class ConfigDiagnosticsTest(RackTest):
     def setUp(self):
         super().setUp()
         self.folder = Path(f"{self.rack.folder}/muster.d")
@@ -77,7 +77,7 @@ class ConfigReportsTest(RackTest):
         self.assertEqual((code, json.loads(said)["warnings"]), (1, []))
         self.assertIn("'node_name' must be converted", said)
 
-    def test_each_unread_entry_of_the_config_folder_is_named(self):
+    def test_each_ignored_file_in_the_drop_in_directory_is_reported(self):
         (self.folder / "shop").mkdir()
         for name in *UNREAD[:-1], "shop/web.toml", *BACKUPS:
             write(self.folder / name, service("web"))
@@ -87,7 +87,7 @@ class ConfigReportsTest(RackTest):
         for said in str(self.check()), self.host.log(), self.host.says("reload", 0):
             self.assertEqual(set(re.findall(r"muster\.d/(\S+) is not read", said)), set(UNREAD))
 
-    def test_a_config_folder_that_is_no_directory_is_named(self):
+    def test_a_drop_in_path_that_is_not_a_directory_is_reported(self):
         self.folder.rmdir()
         self.assertEqual(self.check()["warnings"], [])
         for make in self.folder.touch, lambda: self.folder.symlink_to("gone"):
@@ -107,7 +107,7 @@ class ConfigReportsTest(RackTest):
         until(lambda: "never runs for self.stopped" in self.host.log())
         self.host.says("reload", 0, "never runs for self.stopped")
 
-    def test_handlers_for_the_agent_itself_that_get_no_warning_run(self):
+    def test_handlers_for_self_events_that_cause_no_warning_do_run(self):
         runs = f"{self.rack.folder}/runs"
         write(self.config, 'tags = { role = "db" }' + handlers(
             'type = "self.started", tags = { role = "db" }', 'type = ["user", "self.stopped"]',
@@ -118,7 +118,7 @@ class ConfigReportsTest(RackTest):
         self.host.start()
         until(lambda: "self.stopped" in read(runs))
 
-    def test_each_kind_of_config_error_stops_after_100(self):
+    def test_at_most_100_config_errors_are_reported(self):
         in_table = '[[handler]]\nrun = ["/bin/true"]\nk# = 1\n'
         for line in ("k# = 1\n", "[k#]\n", "k# = 2026-01-01\n", "tags.k# = 1.5\n", in_table,
                      "[[handler]]\n", '[[handler]]\nrun = ["/no/k#"]\n', "[[service]]\n"):
@@ -183,7 +183,7 @@ class ConfigReportsTest(RackTest):
         write(f"{self.host.data}/keys", self.host.run("keygen -q")[1], 0o600)
         step(changed, "reload", 0, [0, 0, 1], "require 'muster restart': encryption")
 
-    def test_a_rejected_restart_is_a_note_once_its_cause_has_gone(self):
+    def test_doctor_reports_a_rejected_restart_as_a_note_once_its_cause_is_fixed(self):
         self.host.start()
         write(self.config, 'http = "10.99.0.1:7980"')
         self.host.says("restart", 1)

@@ -1,22 +1,22 @@
-"""Which files of the config folder the agent trusts, and a config that was assembled from them."""
+"""Which files in muster.d the agent trusts, and how they combine with the config file and flags."""
 
 import os
 import subprocess
 from pathlib import Path
 
+from tests.harness.drop_ins import handler
+from tests.harness.drop_ins import service
 from tests.harness.machine import write
 from tests.harness.rack import RackTest
 from tests.harness.rack import read
 from tests.harness.rack import stays
 from tests.harness.rack import until
-from tests.system.config.upkeep_test import handler
-from tests.system.config.upkeep_test import service
 
 NOBODY, DEPLOY = 65534, 4242
 COMMANDS = handler("true") + service("checked") + '[[service]]\nname = "plain"\nport = 81\n'
 
 
-class ConfigFolderTest(RackTest):
+class DropInDirectoryTest(RackTest):
     def lay_out(self, script):
         """Runs the script beside a new muster.toml and muster.d/a.toml. Returns the config."""
         top = Path(f"{self.rack.folder}/{len(os.listdir(self.rack.folder))}")
@@ -70,7 +70,7 @@ class ConfigFolderTest(RackTest):
         self.assertRegex(host.muster("reload"), "^0 .*is world-writable.* are ignored")
         until(lambda: [each["service"] for each in host.get("/v1/services")["services"]], ["plain"])
 
-    def test_a_config_that_was_assembled_from_its_folder_counts_once(self):
+    def test_drop_in_files_that_the_config_file_repeats_are_applied_once(self):
         config = self.lay_out("rm muster.d/a.toml")
         runs = config.parent / "runs"
         parts = ['advertise = "127.0.0.1"\n[tags]\n', 'role = "web"\n', service("web"),
@@ -87,7 +87,7 @@ class ConfigFolderTest(RackTest):
         stays(lambda: read(runs), "ran\n", 0.5)
         self.assertIn("0.toml and 3 more, so the agent uses them only once", host.log())
 
-    def test_a_file_that_only_resembles_lines_of_the_config_is_read(self):
+    def test_a_drop_in_file_that_only_resembles_part_of_the_config_is_read(self):
         config = self.lay_out("echo '# Managed by a tool' >muster.d/comment.toml")
         web = '[[service]]\nname = "web"\nport = 80'
         write(config.parent / "muster.d/a.toml", web)
@@ -95,7 +95,7 @@ class ConfigFolderTest(RackTest):
         self.assertEqual(self.muster("show", "--config", config).count('name = "web"'), 2)
         self.assertNotIn("repeats", self.muster("check", config))
 
-    def test_handlers_that_differ_or_are_in_two_files_of_the_folder_all_stay(self):
+    def test_handlers_that_differ_or_are_in_two_drop_in_files_are_all_kept(self):
         config = self.lay_out("rm muster.d/a.toml")
         for name in "ab":
             write(config.parent / f"muster.d/{name}.toml", handler("true").strip())
@@ -103,7 +103,7 @@ class ConfigFolderTest(RackTest):
         self.assertEqual(self.muster("show", "--config", config).count("[[handler]]\nmatch"), 3)
         self.assertIn("runs twice for each event", self.muster("check", config))
 
-    def test_a_flag_or_variable_that_hides_entries_of_the_file_causes_a_warning(self) -> None:
+    def test_a_flag_or_variable_that_overrides_file_entries_causes_a_warning(self) -> None:
         config = self.lay_out("rm muster.d/a.toml")
         write(config, read(config) + 'join = ["127.0.0.8", "127.0.0.9"]\n'
               '[tags]\nrole = "web"\nzone = "a"\n')
@@ -132,7 +132,7 @@ class ConfigFolderTest(RackTest):
             subprocess.run(["sh", "-c", script], cwd=config.parent / "work", capture_output=True)
             self.assertEqual(name in read(config), is_installed)
 
-    def test_the_error_for_tags_in_the_folder_says_where_they_belong(self) -> None:
+    def test_the_error_for_tags_in_a_drop_in_file_says_where_they_belong(self) -> None:
         config = self.lay_out("""printf '[tags]\\nrole = "web"' >muster.d/a.toml""")
         done = subprocess.run([self.rack.program, "config", "check", config], text=True,
                               capture_output=True)
