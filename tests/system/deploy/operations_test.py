@@ -1,4 +1,4 @@
-"""The everyday operations. Each stack goes through them in one test, under load."""
+"""Deployments, reloads and crashes under load. Each application stack has one test for all."""
 
 import os
 import signal
