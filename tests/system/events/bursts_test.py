@@ -1,4 +1,4 @@
-"""Many events at once, with real agents (src/manual/events.md)."""
+"""Bursts of events: ordering, batching and backpressure (src/manual/events.md)."""
 
 import json
 import signal
@@ -32,7 +32,7 @@ def send_lines(host, count):
 
 
 class BurstsTest(RackTest):
-    def test_a_burst_of_many_shares_arrives_in_order_and_shares_datagrams(self):
+    def test_a_burst_larger_than_the_history_arrives_in_order_in_batched_datagrams(self):
         sender, reader, _ = self.rack.start(3, SMALL_HISTORY)
         seen = follow(reader)
         send_lines(sender, 12_000)
@@ -48,7 +48,7 @@ class BurstsTest(RackTest):
         until(lambda: reader.get("/v1/cursors")["cursors"][0]["after"], last)
         assert 0 < reader.log().count("PUT /v1/cursors/audit") < 12_000 / 4
 
-    def test_a_sender_waits_for_a_frozen_member_but_not_for_a_frozen_reader(self):
+    def test_a_sender_is_throttled_by_a_paused_member_but_not_by_a_paused_reader(self):
         sender, reader, frozen = self.rack.start(3, SMALL_HISTORY)
         seen = follow(frozen)
         follow(reader)
@@ -78,7 +78,7 @@ class BurstsTest(RackTest):
         assert {each["payload"] for each in retained} == {"short", "last"}, retained
         until(seen, ["long", "short", "last"])
 
-    def test_a_line_leaves_before_the_input_has_ended(self):
+    def test_send_with_lines_sends_each_line_before_the_input_ends(self):
         host, = self.rack.start(1)
         seen = follow(host)
         with subprocess.Popen(host.command("send log - --lines"), stdin=subprocess.PIPE,

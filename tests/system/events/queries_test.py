@@ -1,10 +1,11 @@
-"""Queries on a bad network, with real agents (src/manual/queries.md)."""
+"""Queries on a network that loses and duplicates packets (src/manual/queries.md)."""
 
 import json
 import random
 import string
 import subprocess
 
+from tests.harness import timing
 from tests.harness.machine import write
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -14,7 +15,7 @@ from tests.harness.rack import read
 from tests.harness.rack import stays
 from tests.harness.rack import with_tolerance
 
-# It notes each run. Its pause lets repeated requests arrive while it runs.
+# The handler records each run. Its pause lets repeated requests arrive while it runs.
 SHOUT = r"""#!/bin/sh
 payload=$(sed 's/.*"payload":"\([a-z]*\)".*/\1/')
 printf '%.16s\n' "$payload" >> "$1"
@@ -22,7 +23,7 @@ sleep 0.1
 printf %s "$payload" | tr a-z A-Z
 """
 TOLERANCE = 4  # in seconds; that of the default profile
-SIZES = [16, 65_536, 16, 65_536, 16]  # each host asks once
+SIZES = [16, 65_536, 16, 65_536, 16]  # each host sends one query
 
 
 def start_with_loss(rack):
@@ -60,8 +61,9 @@ def ask_from_each(rack):
         assert run.returncode == 0, run.stderr
         print(f"  {size} bytes: {max(each['after_ms'] for each in results):.0f} ms")
         runs.append(payload[:16])
-    stays(lambda: [read(f"{host.data}.runs").split() for host in rack.hosts],
-          [runs] * len(rack.hosts), seconds=1)
+    with timing.never_retried():
+        stays(lambda: [read(f"{host.data}.runs").split() for host in rack.hosts],
+              [runs] * len(rack.hosts), seconds=1)
     for host in rack.hosts:
         assert "member.failed" not in host.log()
     return (packets(rack, "in") - arrived) / (packets(rack, "out") - sent)
@@ -75,7 +77,7 @@ class QueriesTest(RackTest):
         assert share < 0.8, share
 
     @with_tolerance(TOLERANCE)
-    def test_a_query_runs_once_on_all_hosts_if_packets_are_doubled_and_lost(self):
+    def test_a_query_runs_once_on_all_hosts_if_packets_are_duplicated_and_lost(self):
         start_with_loss(self.rack)
         for host in self.rack.hosts:
             host.sh("nft 'table ip twice { chain c { type filter hook postrouting priority 0; "

@@ -43,7 +43,7 @@ def put(hosts: list[Host], key: str, value: str) -> None:
         flush(host)
 
 
-class DowntimeTest(RackTest):
+class RetainedDowntimeTest(RackTest):
     def test_a_cluster_keeps_its_values_through_8_days_of_downtime(self) -> None:
         hosts = self.rack.start(2)
         put(hosts, "db", "prod")
@@ -99,13 +99,13 @@ class ReleasedDowntimeTest(ReleasedTest):
         host.succeeds(removal.replace("NAME", "config").replace("KEY", "access"))
         self.assertEqual(values(host), {})
 
-    def test_downtime_beside_an_older_member_warns_until_it_is_upgraded(self) -> None:
+    def test_downtime_with_an_older_member_warns_until_it_is_upgraded(self) -> None:
         (host,), older = self.rack.start(1), self.add_older()
         meet(hosts := [host, older])
         put(hosts, "db", "prod")
         save(hosts)
         older.kill()
-        start_on_day(6, host)  # alone, it sees only its own level
+        start_on_day(6, host)  # alone, it sees only its own protocol level
         flush(host)
         self.assertNotIn(WARNING, host.log())
         older.program = self.rack.program

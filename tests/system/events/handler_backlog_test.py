@@ -1,4 +1,4 @@
-"""What happens to the waiting events of a handler that is edited or removed."""
+"""What happens to the queued events of a handler that is edited or removed."""
 
 import contextlib
 import json
@@ -16,7 +16,7 @@ from tests.harness.rack import until
 NUMBERS = ["1", "2", "3", "4", "5"]
 
 
-class BacklogsTest(RackTest):
+class HandlerBacklogTest(RackTest):
     def setUp(self):
         super().setUp()
         self.config = f"{self.rack.folder}/muster.toml"
@@ -75,7 +75,7 @@ class BacklogsTest(RackTest):
         until(lambda: self.got("last"), NUMBERS)
         self.assertEqual((self.host.log().count("handler.changed"), self.lost()), (3, 0))
 
-    def test_a_removed_handler_loses_its_backlog_with_a_warning_and_can_return(self):
+    def test_a_removed_handler_loses_its_backlog_with_a_warning_until_it_is_restored(self):
         self.start_with_backlog(self.handler("old"))
         until(lambda: self.got("old"), ["1"])
         write(self.config, self.handler("new", match='type = "user"'))
@@ -88,7 +88,7 @@ class BacklogsTest(RackTest):
         until(lambda: self.got("old"), NUMBERS)
         self.assertEqual((self.got("new"), self.host.log().count("handler.lost")), ([], 1))
 
-    def test_a_handler_that_returns_in_place_of_another_gets_its_own_backlog_too(self):
+    def test_a_restored_handler_gets_its_own_backlog_and_that_of_the_one_it_replaces(self):
         self.gate.touch()
         self.start_with_backlog(self.handler("a"))
         until(lambda: self.got("a"), NUMBERS)
@@ -100,7 +100,7 @@ class BacklogsTest(RackTest):
         self.assertNotIn("lost", self.host.muster("reload"))
         until(lambda: self.got("a"), [*NUMBERS, "6", "7"])
 
-    def test_two_candidates_get_no_backlog_and_a_restart_counts_it(self):
+    def test_the_backlog_counts_as_lost_if_two_new_handlers_could_inherit_it(self):
         self.gate.touch()
         self.start_with_backlog(self.handler("old", "/missing"))
         self.host.stop()
