@@ -1,4 +1,4 @@
-"""What balancers get while members are missing (src/manual/load-balancers.md)."""
+"""Which instances load balancers get when members fail or move (src/manual/load-balancers.md)."""
 
 import re
 import sys
@@ -15,7 +15,7 @@ MUSTER_PORT = ("udp dport 7946", "tcp dport 7946", "tcp sport 7946")
 
 
 class Balancer:
-    """Each host serves `web`. The first one feeds a file."""
+    """Each host serves `web`. The first one runs `muster feed` to write an upstream file."""
 
     def __init__(self, rack, count):
         for host in rack.start(count):
@@ -38,16 +38,16 @@ class Balancer:
         until(lambda: self.numbers(str(self.host.get("/v1/sd/prometheus"))), list(numbers))
 
 
-class ServersTest(RackTest):
+class UpstreamListTest(RackTest):
     @with_tolerance()
-    def test_the_dead_server_of_a_pair_goes_and_stays_out(self):
+    def test_a_powered_off_host_in_a_cluster_of_two_is_removed_and_stays_removed(self):
         balancer = Balancer(self.rack, 2)
         self.rack.hosts[1].power_off()
         balancer.gets(1)
         stays(balancer.fed, [1], seconds=7)
 
     @with_tolerance()
-    def test_servers_stay_while_only_musters_port_is_blocked(self):
+    def test_instances_stay_listed_while_only_the_gossip_port_is_blocked(self):
         balancer = Balancer(self.rack, 3)
         balancer.host.drop(*MUSTER_PORT)
         stays(balancer.fed, [1, 2, 3])
@@ -60,7 +60,7 @@ class ServersTest(RackTest):
         balancer.gets(1, 2)
 
     @with_tolerance()
-    def test_without_a_doubt_the_member_list_counts(self):
+    def test_the_instance_of_a_failed_member_is_removed_if_most_members_are_alive(self):
         balancer = Balancer(self.rack, 3)
         self.rack.hosts[2].kill()
         balancer.gets(1, 2)
@@ -79,7 +79,7 @@ class ServersTest(RackTest):
         return balancer, replica
 
     @with_tolerance()
-    def test_a_promoted_replica_displaces_the_primary_for_as_long_as_it_is_up(self):
+    def test_a_promoted_replica_replaces_the_primary_for_as_long_as_it_is_up(self):
         balancer, replica = self.fail_over()
         replica.ask("PUT", "/v1/services/web:8080", {"tags": {"role": "primary"}})
         balancer.gets(3)
@@ -89,12 +89,12 @@ class ServersTest(RackTest):
         balancer.gets(2)
 
     @with_tolerance()
-    def test_maintenance_names_the_unchecked_server_that_takes_over(self):
+    def test_maintenance_warns_about_the_unchecked_instance_that_takes_over(self):
         _, replica = self.fail_over()
         replica.says("maintenance web", 0, "can now go to 10.22.0.2:8080 without a health check")
 
     @with_tolerance()
-    def test_a_reader_that_was_off_during_a_failover_drops_the_old_primary(self):
+    def test_an_agent_that_was_stopped_during_a_failover_drops_the_old_primary(self):
         balancer, replica = self.fail_over()
         balancer.host.stop()
         replica.ask("PUT", "/v1/services/web:8080", {"tags": {"role": "primary"}})
@@ -102,7 +102,7 @@ class ServersTest(RackTest):
         balancer.gets(3)
 
     @with_tolerance()
-    def test_a_server_in_another_zone_is_no_substitute(self):
+    def test_an_instance_in_another_zone_does_not_replace_that_of_a_failed_member(self):
         balancer = Balancer(self.rack, 2)
         balancer.host.succeeds("tags set zone=a")
         self.rack.hosts[1].kill()
@@ -112,7 +112,7 @@ class ServersTest(RackTest):
         balancer.gets(1)
 
     @with_tolerance()
-    def test_after_a_start_the_servers_of_the_last_list_are_asked(self):
+    def test_after_a_start_saved_instances_are_listed_if_they_accept_connections(self):
         balancer = Balancer(self.rack, 3)
         save(self.rack.hosts)
         until(lambda: read(f"{balancer.host.data}/servers.jsonl").count("web"), 2)
@@ -122,7 +122,7 @@ class ServersTest(RackTest):
         balancer.host.start()
         balancer.gets(1, 2)
 
-    def test_a_server_follows_its_host(self):
+    def test_an_instance_follows_the_address_change_of_its_host(self):
         balancer = Balancer(self.rack, 2)
         self.rack.hosts[1].move("10.22.0.22")
         balancer.gets(1, 22)
@@ -139,7 +139,7 @@ class ServersTest(RackTest):
         assert "is flapping" not in balancer.host.log()
 
     @with_tolerance()
-    def test_a_lighter_canary_is_no_substitute(self):
+    def test_a_low_weight_canary_does_not_replace_the_instance_of_a_failed_member(self):
         balancer = Balancer(self.rack, 2)
         main = self.rack.hosts[1]
         main.ask("PUT", "/v1/services/web:8080", {"weight": 99})
@@ -150,7 +150,7 @@ class ServersTest(RackTest):
         stays(balancer.fed, [1, 2], seconds=7)
 
     @with_tolerance()
-    def test_a_replica_that_is_promoted_before_the_detection_displaces_the_primary(self):
+    def test_a_replica_promoted_before_the_failure_is_detected_replaces_the_primary(self):
         balancer = Balancer(self.rack, 2)
         replica, primary = self.rack.hosts
         role = {"tags": {"role": "primary"}, "weight": 5}

@@ -1,4 +1,4 @@
-"""`muster feed exec:COMMAND` (src/manual/feed-programs.md), and warnings about templates."""
+"""External renderers, `muster feed exec:COMMAND` (src/manual/feed-programs.md), and templates."""
 
 import json
 import os
@@ -15,7 +15,7 @@ from tests.harness.rack import with_tolerance
 LARGE = 60_000_000  # bytes
 
 
-class FeedProgramTest(RackTest):
+class RendererTest(RackTest):
     def setUp(self):
         super().setUp()
         self.host, = self.rack.start(1)
@@ -71,14 +71,15 @@ class FeedProgramTest(RackTest):
     def test_a_command_that_cannot_be_killed_does_not_block_the_feed(self):
         self.addCleanup(self.host.kill_all)
         self.file.write_text("old")
-        # The feed has no right to signal another user's process.
+        # The feed has no permission to signal another user's process.
         self.host.before = ["setpriv", "--bounding-set=-kill"]
         feed = self.host.spawn(*self.host.command(
             f"feed --service web --to {self.file} --once --exec-timeout 2s",
             "exec:exec setpriv --reuid=65534 sleep 600"))
         self.assertEqual(feed.wait(DEADLINE), 1)
         self.assertIn("cannot kill the command's process", self.host.log())
-        self.assertEqual(read(self.file), "old")
+        with timing.never_retried():
+            self.assertEqual(read(self.file), "old")
 
     def test_a_command_that_cannot_be_killed_is_not_started_again(self):
         self.addCleanup(self.host.kill_all)
@@ -90,7 +91,7 @@ class FeedProgramTest(RackTest):
         until(lambda: "not starting the command" in self.host.log())
         self.assertEqual(read(starts), "\n")
 
-    def test_a_file_of_60_mb_is_updated_within_256_mib(self):
+    def test_a_file_of_60_mb_is_updated_within_256_mib_of_memory(self):
         self.host.before = ["prlimit", f"--as={256 << 20}"]
         template = self.folder / "large.template"
         template.write_text("x" * LARGE + "{{each}}{{port}},{{end}}")
