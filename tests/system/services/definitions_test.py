@@ -1,4 +1,4 @@
-"""Lists of health checks and plain tags, in each way of registering (src/manual/checks.md)."""
+"""Service definitions with several health checks or valueless tags (src/manual/checks.md)."""
 
 import json
 import os
@@ -66,8 +66,8 @@ def records(host, name):
         timeout=DEADLINE))
 
 
-class DefinitionsTest(RackTest):
-    def test_definition_with_several_checks_names_the_failing_one(self):
+class ServiceDefinitionsTest(RackTest):
+    def test_a_service_with_several_checks_reports_the_failing_one(self):
         checks = ["tcp:9000", "http:/ready?token=secret"]
         ready = write(f"{self.rack.folder}/ready", "")
         host = start(self.rack, table("file", 8080, check=checks))
@@ -87,7 +87,7 @@ class DefinitionsTest(RackTest):
         expect("check 1 (tcp:9000): connection refused")
         assert "no process is listening on port 9000" in host.muster("doctor")
 
-    def test_definition_passes_its_values_to_commands(self):
+    def test_exec_checks_get_the_service_name_and_address_in_their_environment(self):
         note = (f"exec:echo $MUSTER_SERVICE_IP $MUSTER_SERVICE_PORT >{self.rack.folder}/"
                 "$MUSTER_SERVICE_NAME.txt")
         host = start(self.rack, table("file", 1, check=[note, "exec:/bin/false secret"]))
@@ -97,7 +97,7 @@ class DefinitionsTest(RackTest):
         until(lambda: read(f"{self.rack.folder}/file.txt").split(), [host.ip, "1"])
         until(lambda: read(f"{self.rack.folder}/run.txt").split(), ["10.22.0.77", "2"])
 
-    def test_definition_with_a_mistake_is_rejected(self):
+    def test_invalid_checks_and_tags_are_rejected(self):
         host, = self.rack.start(1)
         for body, error in [
                 ({"check": []}, "is empty"),
@@ -117,7 +117,7 @@ class DefinitionsTest(RackTest):
             self.assertIn(error, json.dumps(put(host, "web:1", **body)))
         assert states(host) == {}
 
-    def test_definition_with_a_plain_tag_is_in_dns_unless_a_value_matches(self):
+    def test_dns_matches_a_valueless_tag_unless_a_tag_value_matches(self):
         host = start(self.rack, 'dns = "127.0.0.1:8600"\n' +
                      table("db", 1, check="none", tags=["Primary"]))
         answer = put(host, "db:2", check="none", tags=["v=2", "primary"])
@@ -134,7 +134,7 @@ class DefinitionsTest(RackTest):
         host.get("/v1/services/db:4", "DELETE")
         until(lambda: records(host, "primary.db"), 3)
 
-    def test_definition_for_grpc_in_the_manual_follows_a_real_server(self):
+    def test_the_manuals_grpc_check_follows_the_status_of_a_real_server(self):
         section = read(f"{programs.TOP}/src/manual/checks.md").split("### gRPC")[1]
         host = start(self.rack, section.split("```")[1].removeprefix("toml") + 'every = "200ms"')
         serving = write(f"{self.rack.folder}/serving", "")
@@ -144,8 +144,8 @@ class DefinitionsTest(RackTest):
         until(lambda: states(host), {"orders": "the health check failed with exit code 1"})
 
 
-class OlderDefinitionsTest(ReleasedTest):
-    def test_definition_with_a_new_check_is_hidden_during_a_rollback(self):
+class DefinitionRollbackTest(ReleasedTest):
+    def test_services_with_newer_check_types_are_hidden_during_a_rollback(self):
         host, = self.rack.start(1)
         serve(host, 8080)
         checks = {"list": ["tcp", "http:/"], "port": "tcp:8080", "none": "none", "one": ["tcp"],

@@ -1,4 +1,4 @@
-"""A service that is down says why on its own host, and only its reason reaches other hosts."""
+"""A service's host explains why it is down, but other hosts receive only the short reason."""
 
 import json
 import os
@@ -14,6 +14,8 @@ from tests.harness.rack import meet
 from tests.harness.rack import read
 from tests.harness.rack import stays
 from tests.harness.rack import until
+from tests.system.services.down_reasons import logged
+from tests.system.services.down_reasons import reasons
 
 LAG = "s behind"
 SECRET = "hunter2"
@@ -21,7 +23,7 @@ CHECK_EXIT = "the health check failed with exit code"
 
 
 def write_probe(rack):
-    """Its output differs each time."""
+    """Writes a failing health check whose output differs each time."""
     return write(f"{rack.folder}/probe", f'#!/bin/sh\necho "replica is $$ {LAG}" >&2\nexit 1\n',
                  0o755)
 
@@ -43,16 +45,6 @@ def listen(host, ip):
     program = host.spawn(*server(ip))
     until(lambda: ":1F90 " in read(f"/proc/{program.pid}/net/tcp"))
     return program
-
-
-def reasons(host):
-    services = host.get("/v1/services?status=down").get("services", [])
-    return {each["service"]: each["reason"] for each in services}
-
-
-def logged(host, service):
-    return [line for line in host.log().splitlines()
-            if "service.down" in line and f"service={service}:8080" in line]
 
 
 def failing(host):
@@ -79,7 +71,7 @@ def run_until_told(host, service, code):
 
 
 class OlderDownServicesTest(ReleasedTest):
-    def test_broken_instances_beside_an_older_agent_and_after_a_rollback(self):
+    def test_failing_instances_with_an_older_agent_and_after_a_rollback(self):
         new, old = self.rack.add(), self.rack.add()
         old.program = self.level_5_release
         for host in (new, old):
@@ -101,7 +93,7 @@ class OlderDownServicesTest(ReleasedTest):
 
 
 class DownServicesTest(RackTest):
-    def test_broken_instances_stay_listed_and_stopped_ones_do_not(self):
+    def test_failing_instances_stay_listed_and_stopped_ones_expire(self):
         host, = self.rack.start(1)
         host.offer_web()
         run_until_told(host, "crash:1", 3)[1]()
@@ -154,7 +146,7 @@ class DownServicesTest(RackTest):
         host.says("deregister shop:1", 0)
         until(ongoing, [False])
 
-    def test_deregister_after_removes_only_broken_instances(self):
+    def test_deregister_after_removes_only_failing_instances(self):
         host, = self.rack.start(1)
 
         def put(service, after, **fields):
@@ -199,7 +191,7 @@ class DownServicesTest(RackTest):
         until(lambda: "output=" in str(logged(host, "quote")))
         assert SECRET not in said + host.log()
 
-    def test_a_listener_on_the_loopback_is_named_until_it_moves(self):
+    def test_doctor_reports_a_service_that_listens_only_on_loopback(self):
         host = start_with_checks(self.rack, web="tcp")
         host.says("doctor", 3, "no process is listening on port 8080")
         program = listen(host, "127.0.0.1")
@@ -210,7 +202,7 @@ class DownServicesTest(RackTest):
         listen(host, "0.0.0.0")
         host.says("doctor", 0, "services ok 1 service on this host, none down")
 
-    def test_a_service_that_was_up_for_long_is_listed_as_down_after_a_start(self) -> None:
+    def test_a_long_running_service_is_listed_as_down_if_it_fails_after_a_start(self) -> None:
         healthy = write(f"{self.rack.folder}/healthy", "")
         host = start_with_checks(self.rack, db=f"exec:test -e {healthy}")
         host.says("services", 0, "1 up")
@@ -222,7 +214,7 @@ class DownServicesTest(RackTest):
         host.start()
         until(lambda: reasons(host), {"db": f"{CHECK_EXIT} 1"})
 
-    def test_the_first_check_after_a_start_is_no_incident(self) -> None:
+    def test_the_history_does_not_report_a_pending_first_check_as_a_failure(self) -> None:
         gate = write(f"{self.rack.folder}/gate", "exit 0")
         host = start_with_checks(self.rack, db=f"exec:sh {gate}")
         other = self.rack.add()
@@ -255,7 +247,7 @@ class DownServicesTest(RackTest):
             host.says("services db", 0, "1 up")
             until(lambda: host.log().count("services.unchecked services=db:5432 "), before + 1)
 
-    def test_a_change_to_a_held_instance_warns_that_it_is_temporary(self) -> None:
+    def test_changing_an_instance_of_muster_run_warns_that_it_is_temporary(self) -> None:
         host, = self.rack.start(1)
         host.spawn(*host.command("run --service web:8080 --tag v=1 --check exec:true -- sleep 999"))
         host.says("services web", 0, "1 up")
@@ -285,13 +277,13 @@ class DownServicesTest(RackTest):
         host.says("deregister p:9201", 0)
         assert host.request("PUT", "/v1/services/web:80").status == 200
 
-    def test_a_host_may_use_the_whole_limit_for_healthy_instances(self) -> None:
+    def test_doctor_accepts_a_host_at_the_limit_if_all_instances_are_healthy(self) -> None:
         host, = self.rack.start(1)
         for port in range(9201, 9265):
             host.get(f"/v1/services/p:{port}", "PUT", "{}")
         host.says("doctor", 0, "64 of 64 local services")
 
-    def test_a_service_of_the_api_says_why_it_is_down(self):
+    def test_doctor_explains_why_a_service_registered_through_the_api_is_down(self):
         host, = self.rack.start(1)
         assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]
         listen(host, "127.0.0.1")

@@ -14,7 +14,7 @@ HANDLER = '[[handler]]\nmatch = {{ type = "query", tags = {} }}\nrun = ["/bin/ec
 
 
 class FiltersTest(RackTest):
-    def test_negated_filters_select_the_rest(self):
+    def test_negated_tag_filters_select_everything_that_does_not_match(self):
         config = Path(f"{self.rack.folder}/muster.toml")
         config.write_text(HANDLER.format('["role!=d."]', "wrong") +
                           HANDLER.format('["!role"]', "wrong") +

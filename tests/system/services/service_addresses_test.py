@@ -1,16 +1,16 @@
-"""Services with an address of their own, and near first (src/manual/services.md)."""
+"""Services with their own IP address, such as containers (src/manual/services.md)."""
 
-import json
 import sys
 
 from tests.harness import agents
 from tests.harness.rack import RackTest
-from tests.harness.rack import meet
 from tests.harness.rack import read
 from tests.harness.rack import save
 from tests.harness.rack import stays
 from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
+from tests.system.services.web_instances import listed
+from tests.system.services.web_instances import offer
 
 A, B, C = "10.22.0.101", "10.22.0.102", "10.22.0.103"
 
@@ -20,17 +20,8 @@ def serve(host, ip):
     return host.spawn(sys.executable, agents.WEB_SERVER, f"{ip}:8080")
 
 
-def offer(host, **fields):
-    return host.get("/v1/services/web:8080", "PUT", json.dumps(fields))
-
-
-def listed(host, query="status=up"):
-    found = host.get(f"/v1/services?{query}").get("services", [])
-    return sorted(each["address"].removesuffix(":8080") for each in found)
-
-
-class ContainersTest(RackTest):
-    def test_each_way_to_register_gives_the_own_address_to_each_reader(self):
+class ServiceAddressesTest(RackTest):
+    def test_each_registration_method_publishes_the_service_address_to_all_lookups(self):
         first, second = self.rack.start(2)
         servers = [serve(second, ip) for ip in (A, B)]
         with open(f"{self.rack.folder}/muster.toml", "w", encoding="utf-8") as config:
@@ -66,7 +57,7 @@ class ContainersTest(RackTest):
         run.terminate()
         until(lambda: listed(first), [A])
 
-    def test_addresses_that_no_other_host_could_use_are_refused(self):
+    def test_addresses_that_no_other_host_could_use_are_rejected(self):
         host, = self.rack.start(1)
         for address, words in (("127.0.0.1", "loopback"), ("0.0.0.0", "a single host"),
                                ("web", "not an IP"),
@@ -80,7 +71,7 @@ class ContainersTest(RackTest):
         assert listed(host, "") == []
 
     @with_tolerance()
-    def test_a_container_is_asked_at_its_own_address_while_its_member_is_missing(self):
+    def test_the_instance_of_an_unreachable_member_is_probed_at_its_own_address(self):
         first, second = self.rack.start(2)
         serve(second, A)
         offer(second, address=A, check="tcp", every="200ms")
@@ -93,42 +84,3 @@ class ContainersTest(RackTest):
         until(lambda: [(each["address"], each["reason"]) for each in
                        first.get("/v1/services").get("kept", [])],
               [(f"{A}:8080", "it accepts connections")])
-
-    def test_a_feed_follows_the_near_servers_and_the_zone_of_its_host(self):
-        gateway = self.rack.add()
-        for zone in ("fra", "fra", "ams"):
-            self.rack.add(f"--zone={zone}")
-        for host in self.rack.hosts:
-            host.start()
-        meet(self.rack.hosts)
-        _, fra1, fra2, ams = self.rack.hosts
-        for host in fra1, fra2, ams:
-            offer(host, status="up")
-        file = f"{self.rack.folder}/upstream"
-        gateway.spawn(*gateway.command(f"feed nginx --service web --near-min 2 --to {file}"))
-
-        def gets(*some):
-            wanted = sorted(host.ip for host in some)
-            until(lambda: sorted(host.ip for host in self.rack.hosts
-                                 if f"{host.ip}:" in read(file)), wanted)
-            assert listed(gateway, "status=up&near_min=2") == wanted
-            assert len(gateway.get("/v1/sd/prometheus?near_min=2")) == len(wanted)
-
-        gets(fra1, fra2, ams)
-        gateway.says("tags set zone=fra", 0)
-        gets(fra1, fra2)
-        gateway.says("services --near", 0, "2 up; showing only this host's zone (fra)")
-        for _ in range(2):
-            offer(fra2, status="down")
-            gets(fra1, ams)
-            offer(fra2, status="up")
-            gets(fra1, fra2)
-        assert "too few instances of web are up in zone fra" in gateway.log()
-        offer(fra2, status="down")
-        gets(fra1, ams)
-        assert f"{ams.ip}:8080 is flapping" not in gateway.log()
-        for host in fra1, fra2:
-            until(lambda: host.get("/v1/members/n1")["tags"], {"zone": "fra"})
-        assert {host.muster("owner job --near -q") for host in (gateway, fra1, fra2)} in (
-            {"0 n1"}, {"0 n2"}, {"0 n3"})
-        ams.says("owner job --near -q", 0, "n4")

@@ -1,4 +1,4 @@
-"""Commands that wait or watch: their filters, and lists that have a warning."""
+"""Commands that wait or watch: their filters, and their behavior while a list may be stale."""
 
 import concurrent.futures
 
@@ -14,7 +14,7 @@ def register(host, version):
     assert host.get("/v1/services/web:80", "PUT", body).get("service") == "web"
 
 
-class WaitingTest(RackTest):
+class WaitAndWatchTest(RackTest):
     def test_wait_counts_only_the_selected_instances(self):
         first, = self.rack.start(1)
         second = self.rack.add()
@@ -33,7 +33,7 @@ class WaitingTest(RackTest):
         first.says("wait --for agree --member n1", 2, "--member cannot be used with 'agree'")
         first.says(f"{UP} --member=", 2, "--member")
 
-    def test_no_command_gives_up_on_a_list_with_a_warning(self):
+    def test_commands_wait_until_their_timeout_although_the_list_has_a_warning(self):
         self.rack.add()  # the seed, which never starts
         host = self.rack.add()
         host.start()

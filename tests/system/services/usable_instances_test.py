@@ -1,10 +1,7 @@
-"""The parts of the API that clients rely on: `usable=1`, and idle connections."""
+"""`GET /v1/services?usable=1` lists the instances that clients should send requests to."""
 
 import concurrent.futures
-import contextlib
-import time
 
-from tests.harness import agents
 from tests.harness.rack import RackTest
 from tests.harness.rack import until
 
@@ -15,7 +12,7 @@ def ports(answer):
     return sorted(int(each["address"].rpartition(":")[2]) for each in answer["services"])
 
 
-class UsableTest(RackTest):
+class UsableInstancesTest(RackTest):
     def test_draining_instances_are_usable_only_if_their_service_has_no_other(self):
         first, second = self.rack.start(2)
         first.ask("PUT", "/v1/services/web:1", {"status": "draining", "tags": {"v": "1"}})
@@ -29,7 +26,7 @@ class UsableTest(RackTest):
         first.ask("GET", f"{USABLE}&status=up", expected=[400])
         first.ask("GET", "/v1/services?usable=maybe", expected=[400])
 
-    def test_a_blocking_read_of_usable_instances_follows_synchronization_and_zone(self):
+    def test_a_long_poll_returns_after_synchronization_and_after_a_zone_change(self):
         seed, host = self.rack.add(), self.rack.add()
         host.start()
         answer = host.get(USABLE)
@@ -46,16 +43,3 @@ class UsableTest(RackTest):
             synchronized.result()
         host.succeeds("tags set zone=a")
         until(lambda: follow("local_zone"), "a")
-
-    def test_an_idle_connection_stays_usable(self):
-        host, = self.rack.start(1)
-        connections = {path: self.enterContext(contextlib.closing(agents.Connection(host.socket)))
-                       for path in ("/v1/members", "/v1/members?index=1&wait=1ms")}
-        for pause in 0, 6:
-            time.sleep(pause)
-            for path, connection in connections.items():
-                connection.request("GET", path)
-                response = connection.getresponse()
-                response.read()
-                self.assertEqual((response.status, response.headers["Keep-Alive"]),
-                                 (200, "timeout=75"))

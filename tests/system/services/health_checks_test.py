@@ -1,4 +1,4 @@
-"""Checks of URLs, against real servers: what they send, what they cost, and why they fail."""
+"""HTTP, HTTPS and TCP health checks against real servers: requests, resource use and errors."""
 
 import json
 import os
@@ -14,8 +14,8 @@ from tests.harness.rack import sh
 from tests.harness.rack import stays
 from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
-from tests.system.services.down_services_test import logged
-from tests.system.services.down_services_test import reasons
+from tests.system.services.down_reasons import logged
+from tests.system.services.down_reasons import reasons
 
 # Arguments: IP, port, a file for its requests, and perhaps a certificate. A path such as /302 is
 # the status of the response.
@@ -42,7 +42,7 @@ if certificate:
 server.serve_forever()
 """
 
-# A name server and a port that never answer.
+# A name server and a port that never respond.
 SILENT = """
 import signal, socket
 names = socket.socket(type=socket.SOCK_DGRAM)
@@ -142,8 +142,8 @@ def libraries(host):
     return [name for name in ("libgnutls", "libcurl", "libssl") if name in maps]
 
 
-class ChecksTest(RackTest):
-    def test_checks_ask_for_what_their_url_says_and_load_no_library(self):
+class HealthChecksTest(RackTest):
+    def test_http_checks_send_the_configured_request_and_load_no_tls_library(self):
         host = configured(
             self.rack, path="http:/a?b", v4="HTTP://127.0.0.1:8080?c#d", v6="http://[::1]/v6",
             local="http://localhost/local", site=("http:/site", {"host": "web.test"}),
@@ -164,7 +164,7 @@ class ChecksTest(RackTest):
         assert "hunter2" not in said + host.log() + json.dumps(host.get("/v1/services"))
         assert libraries(host) == []
 
-    def test_what_only_gnutls_refuses_is_accepted_or_named(self):
+    def test_tls_setups_that_only_gnutls_rejects_pass_as_insecure_or_are_explained(self):
         ca, _ = make_certificate(self.rack)
         checks = {}
         oddities = {"usage": (81, "keyUsage=keyEncipherment"),
@@ -184,7 +184,7 @@ class ChecksTest(RackTest):
         until(lambda: up(host), {"any-usage", "any-staple"})
         host.says("doctor", 3, "keyUsage=digitalSignature", "OCSP stapling", "AES-GCM")
 
-    def test_https_checks_say_what_is_wrong(self):
+    def test_https_check_failures_are_explained(self):
         ca, certificate = make_certificate(self.rack)
         host = configured(
             self.rack, good=("https:/good", {"ca": ca, "host": "web.test"}),
@@ -214,7 +214,7 @@ class ChecksTest(RackTest):
         assert f"check-ca: cannot read {ca}" in host.muster(
             f"config check {self.rack.folder}/muster.toml")
 
-    def test_advice_covers_logins_sni_and_other_protocols(self) -> None:
+    def test_hints_cover_authentication_sni_and_other_protocols(self) -> None:
         closed = "https://127.0.0.1:81/"
         host = configured(
             self.rack, login="http:/401", proxy="http://127.0.0.1:81/",
@@ -233,7 +233,7 @@ class ChecksTest(RackTest):
         assert "exec:" not in str(logged(host, "api"))  # the API rejects commands
         assert "check-host" not in str(logged(host, "named"))
 
-    def test_the_rest_of_a_response_is_read_within_limits(self):
+    def test_the_response_body_is_read_to_its_end_unless_it_is_endless(self):
         _, certificate = make_certificate(self.rack)
         host, = self.rack.start(1)
         outcomes = f"{self.rack.folder}/outcomes"
@@ -248,7 +248,7 @@ class ChecksTest(RackTest):
         until(lambda: len(up(host)), 6)
         until(lambda: wanted - set(read(outcomes).splitlines()), set())
 
-    def test_run_checks_its_program_over_https(self):
+    def test_muster_run_checks_its_application_over_https(self):
         ca, certificate = make_certificate(self.rack)
         host, = self.rack.start(1)
         run = host.spawn(*host.command(f"run --service web:8080 --check https:/ --check-ca {ca} "
@@ -260,7 +260,7 @@ class ChecksTest(RackTest):
         assert run.wait(DEADLINE) == 143
 
     @with_tolerance()
-    def test_checks_that_hang_hold_up_nothing(self):
+    def test_hanging_checks_time_out_and_do_not_block_the_agent(self):
         default_timeout = {"timeout": None}
         names = {f"name{n}": (f"http://slow{n}.test/", default_timeout) for n in range(32)}
         ports = {f"port{n}": ("https:/", {"insecure": True, **default_timeout}) for n in range(32)}
@@ -277,7 +277,7 @@ class ChecksTest(RackTest):
         assert len(os.listdir(f"/proc/{host.agent.pid}/task")) < 64 + 16
         host.stop()
 
-    def test_a_check_from_the_api_stays_on_its_host(self):
+    def test_a_check_registered_through_the_api_cannot_connect_to_another_host(self):
         host, other = self.rack.start(2)
         serve(other, "0.0.0.0", 8080)
         serve(host, "0.0.0.0", 8080)
@@ -300,10 +300,10 @@ class ChecksTest(RackTest):
         until(lambda: reasons(host), down)
 
     @timing.test(limit=0.1)
-    def test_a_server_does_not_see_the_check_tcp(self):
+    def test_tcp_checks_rarely_reach_the_accept_call_of_the_server(self):
         host = configured(self.rack, db="tcp")
         listen(host, 8080, COUNTER)
         host.start()
         until(lambda: up(host), {"db"})
-        # Of ten checks. One gets through if the agent is held up just then, as at its start.
+        # About ten checks run. The server accepts one only if the agent is delayed during it.
         stays(lambda: host.log().count("the server has a client") < 3, seconds=2)
