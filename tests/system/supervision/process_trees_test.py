@@ -1,4 +1,4 @@
-"""Which processes `muster run` signals and awaits. ../deploy has the real servers."""
+"""Which processes `muster run` signals and waits for. ../deploy tests real application servers."""
 
 import fcntl
 import os
@@ -17,8 +17,8 @@ from tests.harness.rack import RackTest
 from tests.harness.rack import read
 from tests.harness.rack import stays
 from tests.harness.rack import until
-from tests.system.supervision.programs_test import run
-from tests.system.supervision.programs_test import web_is_up
+from tests.system.supervision.web_service import run
+from tests.system.supervision.web_service import web_is_up
 
 # Records its signals. After one that is not SIGHUP, it exits as soon as the file `finish` exists.
 SERVER = """
@@ -99,7 +99,7 @@ class ProcessTreesTest(RackTest):
         runner.terminate()
         assert self.finish(runner, "SIGHUP", "SIGHUP", "SIGTERM") == 0
 
-    def test_the_time_limit_applies_to_a_server_that_has_replaced_its_wrapper(self):
+    def test_the_stop_timeout_applies_to_a_server_that_has_replaced_its_wrapper(self):
         runner = self.start("./serve; true", "--stop-timeout 1s")
         runner.send_signal(signal.SIGHUP)
         until(self.signals, ["SIGHUP"])
@@ -136,14 +136,14 @@ class ProcessTreesTest(RackTest):
         runner.terminate()  # must not signal the server again
         assert self.finish(runner, "SIGTERM") == 137
 
-    def test_a_busy_job_is_killed_5_seconds_after_a_crash(self):
+    def test_a_job_that_ignores_sigterm_is_killed_5_seconds_after_a_crash(self):
         runner = self.start(f"{STUBBORN_JOB}; exec ./serve")
         os.kill(self.pid("server"), signal.SIGKILL)
         assert (runner.wait(DEADLINE), runs(self.pid("job"))) == (137, False)
         assert (f"warning: killing sleep (pid {self.pid('job')}), still running 5.000s after "
                 "the command exited; use --stop-timeout") in self.host.log()
 
-    def test_a_script_that_signals_its_own_group_has_crashed(self):
+    def test_a_script_that_signals_its_own_process_group_counts_as_crashed(self):
         self.start(f"trap 'kill 0' EXIT; {STUBBORN_JOB}; ./serve", before=["setsid"])
         os.kill(self.pid("server"), signal.SIGKILL)
         until(lambda: "waiting up to" in self.host.log())
@@ -222,7 +222,7 @@ class ProcessTreesTest(RackTest):
         os.kill(self.pid("server"), signal.SIGKILL)
         assert (runner.wait(DEADLINE), runs(self.pid("job"))) == (137, False)
 
-    def test_the_time_limit_applies_only_to_orphans(self):
+    def test_the_stop_timeout_applies_only_to_orphans(self):
         runner = self.start(f"{STUBBORN_JOB}; exec ./serve", "--stop-timeout 1s")
         runner.terminate()
         stays(lambda: runs(self.pid("server")), seconds=1.5)
@@ -241,7 +241,7 @@ class ProcessTreesTest(RackTest):
         write(f"{self.work}/finish", "")
         until(lambda: runs(reaper) or runs(self.pid("server")), False)
 
-    def test_process_one_waits_for_a_wrapped_server(self):
+    def test_as_pid_1_muster_run_waits_for_a_wrapped_server(self):
         outer = self.start("./serve; true", before=["unshare", "--pid", "--fork", "--kill-child"])
         os.kill(int(*children(outer.pid)), signal.SIGTERM)
         assert self.finish(outer, "SIGTERM") == 143

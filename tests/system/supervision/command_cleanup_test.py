@@ -1,4 +1,4 @@
-"""Each kind of command, at each way to end: what Muster kills, and what it leaves running."""
+"""Which processes of a health check, handler or other command Muster kills, and which it keeps."""
 
 import os
 import signal
@@ -20,7 +20,7 @@ HANG = """#!/bin/sh
 away=$(setsid sh -c 'echo $$; exec sleep 300 >/dev/null' &)
 timeout 300 sh -c 'trap "" TERM; echo $1 $$ $2 >>$0; exec sleep 300' "$1" $$ $away
 """
-# It exits by itself, and leaves a process in its own group and one in another group.
+# It exits normally, and leaves a process in its own group and one in another group.
 LEAVE = """#!/bin/sh
 sleep 300 >/dev/null 2>&1 &
 first=$!
@@ -37,7 +37,7 @@ echo $$ >>"$1"
 KINDS = ["check", "handler", "query", "join"]
 
 
-class EndingsTest(RackTest):
+class CommandCleanupTest(RackTest):
     def command(self, kind):
         return f"{self.rack.folder}/script {self.rack.folder}/{kind}"
 
@@ -47,7 +47,7 @@ class EndingsTest(RackTest):
         return read(path).splitlines()[0].split()
 
     def start(self, script, limit=f"{DEADLINE}s"):
-        """Returns a host whose agent has begun one command of each kind."""
+        """Returns a host whose agent has started one command of each kind."""
         write(f"{self.rack.folder}/script", script, 0o755)
         host = self.rack.add()
         config = write(f"{self.rack.folder}/c.toml", f"""
@@ -78,7 +78,7 @@ class EndingsTest(RackTest):
             until(lambda left=(own, other_group): [pid for pid in left if runs(pid)], [])
             assert runs(other_session), kind
 
-    def test_a_background_job_survives_its_output_and_a_restart(self):
+    def test_a_background_job_can_write_output_after_an_agent_restart(self):
         host = self.start(NOHUP)
         subprocess.run([*host.namespace, *host.command("join", f"exec:{self.command('cli')}")],
                        stderr=subprocess.DEVNULL, timeout=DEADLINE, check=False)
@@ -93,7 +93,7 @@ class EndingsTest(RackTest):
         until(lambda: [kind for kind in kinds if read(f"{self.rack.folder}/{kind}.done")], kinds)
         until(readers, 0)
 
-    def test_a_background_job_without_a_reader_causes_a_warning(self):
+    def test_a_warning_is_logged_if_a_background_jobs_output_cannot_be_drained(self):
         host = self.rack.add()
         host.namespace += ["unshare", "-m", "sh", "-c",
                            'mount --bind /dev/null /bin/cat && exec "$@"', "sh"]
@@ -105,11 +105,11 @@ class EndingsTest(RackTest):
                               capture_output=True, timeout=DEADLINE, check=False)
         assert "warning: cannot start 'cat'" in join.stderr, join.stderr
 
-    def test_a_time_limit_kills_the_session(self):
+    def test_a_timeout_kills_the_session_of_a_command(self):
         self.start(HANG, limit="3s")
         self.assert_killed(*KINDS)
 
-    def test_a_stop_kills_the_session(self):
+    def test_an_agent_stop_kills_the_session_of_a_command(self):
         self.start(HANG).stop()
         self.assert_killed(*KINDS)
 
@@ -149,7 +149,7 @@ class EndingsTest(RackTest):
         host.stop()
         assert all(runs(pid) for kind in KINDS for pid in self.first_run(kind)[1:])
 
-    def test_other_commands_kill_the_session_too(self):
+    def test_cli_commands_also_kill_the_sessions_of_their_children(self):
         write(f"{self.rack.folder}/script", HANG, 0o755)
         host, = self.rack.start(1)
         host.says("send job", 0)
@@ -174,7 +174,7 @@ class EndingsTest(RackTest):
         os.close(keyboard)
         os.close(terminal)
 
-    def test_a_check_has_its_oom_score_without_core_dumps(self):
+    def test_a_check_gets_its_oom_score_even_if_the_agent_is_not_dumpable(self):
         host = self.rack.add()
         sh(f"mkdir -p {host.data}; umask 077; {self.rack.program} keygen >{host.data}/keys\n"
            f"chown -R 65534 {host.data}")
