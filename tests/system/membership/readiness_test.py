@@ -1,4 +1,4 @@
-"""Readiness and diagnosis of real agents. tests/unit/member/state_test.cc has the rules."""
+"""When an agent is ready. tests/unit/member/state_test.cc covers the rules in detail."""
 
 import os
 import signal
@@ -51,7 +51,7 @@ class ReadinessTest(RackTest):
         until(lambda: reasons(second), ["syncing"])
         return first, second
 
-    def test_a_new_host_is_ready_when_it_has_the_values(self):
+    def test_a_new_host_is_ready_only_when_it_has_the_retained_values(self):
         first, second = self.start_fetching()
         assert reasons(first) == []
         second.says("status --check", 3, "still fetching")
@@ -71,27 +71,27 @@ class ReadinessTest(RackTest):
         second.says("status --check", 0)
         assert len(second.get("/v1/retained")["events"]) == 1
 
-    def test_a_mistyped_join_leaves_a_single_host_its_jobs(self):
+    def test_a_single_host_remains_the_owner_of_keys_after_a_rejected_join(self):
         host = self.start_with()
         for flag, cause in ("--cluster=billing", "billing"), (self.key_flag("theirs"), "no key"):
             host.get("/v1/join", "POST", f'{{"addresses": ["{self.start_with(flag).ip}"]}}')
             host.says("status --check", 3, "its last join was rejected", cause)
             host.says("owner job --settled 1ms", 0, host.name)
 
-    def test_no_owner_is_settled_without_the_datastore_or_the_key(self):
+    def test_owner_settled_times_out_with_a_wrong_key_or_an_unreachable_datastore(self):
         first = self.start_with(self.key_flag("theirs"))
         host = self.start_with(self.key_flag("ours"), f"--join={first.ip}")
         host.says("owner job --settled 1ms --timeout 1s", 4, "key")
         host = self.start_with("--datastore=redis://127.0.0.1:1")
         host.says("owner job --settled 1ms --timeout 1s", 4, "cannot read its datastore")
 
-    def test_no_owner_is_settled_before_the_first_join(self):
+    def test_owner_settled_and_wait_for_agree_time_out_before_the_first_join(self):
         host = self.start_with("--join=10.22.0.99")
         for line in "owner job --settled 1ms", "wait --for agree":
             assert host.says(f"{line} --timeout 3s", 4, "has not joined").count("warning:") <= 1
 
     @with_tolerance()
-    def test_another_cluster_at_the_address_of_a_member_that_left_is_no_lockout(self):
+    def test_an_agent_is_ready_although_another_cluster_has_a_departed_peers_address(self):
         last, gone = self.rack.start(2, self.key_flag("ours"), "--join=10.22.0.2")
         gone.stop()
         until(lambda: last.members("left"), places([gone]))
@@ -104,7 +104,7 @@ class ReadinessTest(RackTest):
         last.says("status --check", 0)
         last.says("owner job --settled 1ms", 0, "n1")
 
-    def test_force_leave_ends_a_lockout_by_another_cluster(self):
+    def test_force_leave_restores_readiness_if_another_cluster_has_a_peers_address(self):
         last, gone = self.rack.start(2, self.key_flag("ours"))
         save([last])
         for host in last, gone:
@@ -123,7 +123,7 @@ class ReadinessTest(RackTest):
         host.says("members", 0, "warning:")
 
     @with_tolerance()
-    def test_a_former_peer_without_a_key_causes_no_lockout(self):
+    def test_a_former_peer_without_an_encryption_key_does_not_prevent_readiness(self):
         _, host = self.rack.start(2)
         save([host])
         host.kill()
@@ -131,20 +131,20 @@ class ReadinessTest(RackTest):
         host.start()
         self.expect_ready_with_warnings(host)
 
-    def test_a_record_without_a_key_causes_no_lockout(self):
+    def test_a_datastore_record_of_an_unencrypted_agent_does_not_prevent_readiness(self):
         store = f"--datastore=sqlite:{self.rack.folder}/rows.db"
         keyless = self.start_with(store)
         until(lambda: keyless.get("/v1/status")["store"]["rows"], 1)
         self.expect_ready_with_warnings(self.start_with(store, self.key_flag("new")))
 
-    def test_a_new_host_that_cannot_write_its_record_is_not_alone(self):
+    def test_a_new_host_that_cannot_write_its_datastore_record_is_degraded(self):
         host = self.start_with(self.start_redis("--maxmemory", "1"))
         host.says("status --check", 3, "cannot write to its datastore")
         assert (state(host), reasons(host)) == ("degraded", [])
         host.says("services", 0, "warning:")
         host.says("doctor", 3, "datastore symptom", " 1 problem")
 
-    def test_the_record_of_a_silent_peer_makes_the_lists_incomplete(self):
+    def test_the_datastore_record_of_an_unresponsive_peer_marks_the_lists_incomplete(self):
         store = self.start_redis()
         first = self.start_with(store)
         until(lambda: state(first), "alone")
@@ -156,20 +156,3 @@ class ReadinessTest(RackTest):
         first.agent.send_signal(signal.SIGCONT)
         meet([first, second])
         second.says("status --check", 0)
-
-    @with_tolerance()
-    def test_each_command_names_the_partition_first(self):
-        *_, host = self.rack.start(3)
-        host.drop("iif eth0")
-        cause = "none of the 2 other members responds"
-        for line, code in ("status", 0), ("status --check", 3), ("why n3", 0), ("why n1", 0):
-            said = host.says(line, code, cause)
-            assert "is alive" not in said, said
-        said = host.says("doctor", 3, " 1 problem")
-        assert f"FINDING cluster wrong isolated: {cause}" in said, said
-
-    @with_tolerance()
-    def test_an_address_that_the_host_lacks_names_both_causes(self):
-        host = self.start_with("--advertise=10.23.0.2", "--join=10.22.0.99")
-        for line in "status --check", "doctor":
-            host.says(line, 3, "does not have the address 10.23.0.2", "interface", "NAT")

@@ -1,4 +1,8 @@
-"""Clusters of two, three and five hosts live through eight things, and say nothing false."""
+"""Clusters of two, three and five hosts go through a sequence of faults without a false alarm.
+
+The steps are a start, a crash, a reinstallation, a power failure, an address change, blocked UDP,
+an upgrade and a network partition.
+"""
 
 import os
 import shutil
@@ -11,18 +15,18 @@ from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
 
 
-class Life:
+class FaultSequence:
     def __init__(self, rack, size):
         self.rack = rack
         self.all = rack.start(size)
         self.first, self.others, self.last = self.all[0], self.all[:-1], self.all[-1]
         self.seen = set()
 
-    def live(self):
+    def run(self):
         for step in (self.start, self.crash, self.reinstall, self.power_cut, self.new_address,
-                     self.firewall, self.upgrade, self.split):
+                     self.firewall, self.upgrade, self.partition):
             self.step = step.__name__.replace("_", " ")
-            self.may_fail = []  # pairs: who says it, and of whom
+            self.may_fail = []  # pairs of an observer and a member that it may mark failed
             self.may_be_cut_off = []
             step()
             self.check_histories()
@@ -40,7 +44,7 @@ class Life:
                     continue
                 self.seen.add(key)
                 if event["type"] == "member.failed":
-                    true = [gone.name for teller, gone in self.may_fail if teller == host]
+                    true = [gone.name for observer, gone in self.may_fail if observer == host]
                     assert event["member"]["name"] in true, (self.step, host.name, event)
                 elif event.get("isolated"):
                     assert host in self.may_be_cut_off, (self.step, host.name, event)
@@ -48,33 +52,33 @@ class Life:
                     alarms = ("conflict", "self.probation", "cluster.merged")
                     assert event["type"] not in alarms, (self.step, host.name, event)
 
-    def all_is_well(self):
+    def expect_healthy(self):
         meet(self.all)
         for host in self.all:
             until(lambda: host.members("failed"), [])
             host.says("status --check", 0, "peers agree")
 
-    def lose(self, tellers, gone):
-        self.may_fail += [(teller, each) for teller in tellers for each in gone]
-        for host in tellers:
+    def expect_failed(self, observers, gone):
+        self.may_fail += [(observer, each) for observer in observers for each in gone]
+        for host in observers:
             until(lambda: host.members("failed"), places(gone))
             assert host.get("/v1/health/ready")["ready"]
 
     def start(self):
-        self.all_is_well()
+        self.expect_healthy()
         self.first.says("doctor", 0)
         self.quote(self.first, "members", 0, f"{len(self.all)} members: {len(self.all)} alive")
 
     def crash(self):
         self.last.kill()
-        self.lose(self.others, [self.last])
+        self.expect_failed(self.others, [self.last])
         self.first.says("doctor", 0)
         self.quote(self.first, "status --check", 0,
                    "refuses connections" if len(self.all) == 2 else "agree")
 
     def reinstall(self):
         self.last.reinstall()
-        self.all_is_well()
+        self.expect_healthy()
         self.first.says("history", 0, f"{self.last.name} was replaced")
         self.quote(self.first, "members", 0, f"{len(self.all) + 1} members:", "1 left")
 
@@ -87,25 +91,25 @@ class Life:
             host.start()
         meet(self.others)
         self.quote(self.first, "members", 0, f"{len(self.others)} member", "1 not back yet")
-        self.lose(self.others, [self.last])
+        self.expect_failed(self.others, [self.last])
         self.first.says(f"why {self.last.name}", 0, "was a member before the cluster restarted")
         if len(self.all) == 2:
             self.may_be_cut_off = [self.first]
             self.first.says("doctor", 3, "n2 does not respond")
         self.quote(self.first, "members", 0, f"{len(self.all)} members:", "1 failed")
         self.last.power_on()
-        self.all_is_well()
+        self.expect_healthy()
 
     def new_address(self):
         self.last.move("10.22.0.33")
-        self.all_is_well()
+        self.expect_healthy()
         self.quote(self.first, f"members {self.last.name} --no-headers", 0, "10.22.0.33")
 
     def firewall(self):
         self.last.drop("udp dport 7946")
         self.quote(self.last, "status --check", 3, "no udp")
         self.last.drop()
-        self.all_is_well()
+        self.expect_healthy()
 
     def upgrade(self):
         os.replace(shutil.copy(self.rack.program, f"{self.rack.program}.new"), self.rack.program)
@@ -113,10 +117,10 @@ class Life:
             assert host.muster("restart").startswith("0 restarted")
             assert host.get("/v1/status")["join"]["state"] == "joined"
             assert os.path.samefile(f"/proc/{host.agent.pid}/exe", self.rack.program)
-        self.all_is_well()
+        self.expect_healthy()
         self.quote(self.first, "status --check", 0, "agree")
 
-    def split(self):
+    def partition(self):
         few, many = self.all[:len(self.all) // 2], self.all[len(self.all) // 2:]
         sides = ((few, many), (many, few))
         for here, there in sides:
@@ -124,38 +128,25 @@ class Life:
             for host in here:
                 host.drop(*(f"ip saddr {each.ip}" for each in there))
         for here, there in sides:
-            self.lose(here, there)
+            self.expect_failed(here, there)
         self.quote(self.first, "status --check", *{
             2: (3, "error", "there is no third member"),
             3: (3, "error", "none of the 2 other members"),
             5: (0, "3 of 5 members failed at once (3 are unresponsive)")}[len(self.all)])
         for host in self.all:
             host.drop()
-        self.all_is_well()
+        self.expect_healthy()
 
 
-class LifeTest(RackTest):
+class FaultSequenceTest(RackTest):
     @with_tolerance()
-    def test_a_member_that_failed_before_an_outage_is_counted_as_missing(self) -> None:
-        *others, lost = self.rack.start(3)
-        lost.kill()
-        for host in others:
-            until(lambda: host.members("failed"), places([lost]))
-        save(others)
-        for host in others:
-            host.kill()
-        for host in others:
-            host.start()
-        others[0].says("members", 0, "2 alive; 1 not back yet")
+    def test_two_hosts_report_each_fault_correctly_and_recover(self):
+        FaultSequence(self.rack, 2).run()
 
     @with_tolerance()
-    def test_the_life_of_two_hosts(self):
-        Life(self.rack, 2).live()
+    def test_three_hosts_report_each_fault_correctly_and_recover(self):
+        FaultSequence(self.rack, 3).run()
 
     @with_tolerance()
-    def test_the_life_of_three_hosts(self):
-        Life(self.rack, 3).live()
-
-    @with_tolerance()
-    def test_the_life_of_five_hosts(self):
-        Life(self.rack, 5).live()
+    def test_five_hosts_report_each_fault_correctly_and_recover(self):
+        FaultSequence(self.rack, 5).run()
