@@ -1,4 +1,4 @@
-"""Hosts with only IPv6, hosts with both IP versions, and addresses that do not stay."""
+"""IPv6-only hosts, dual-stack hosts, and temporary or deprecated IPv6 addresses."""
 
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -32,7 +32,7 @@ def start_ipv6_only(rack, *flags):
 
 
 class Ipv6Test(RackTest):
-    def test_ipv6_peers_of_every_source_are_joined(self):
+    def test_ipv6_peers_are_joined_by_address_dns_name_exec_datastore_and_command(self):
         store = f"--datastore=sqlite:{self.rack.folder}/shared.db"
         first = start_ipv6_only(self.rack, store)
         sh(f"echo {first.ip} six.test >> {TOP}/hosts")
@@ -53,7 +53,7 @@ class Ipv6Test(RackTest):
         meet(self.rack.hosts)
         first.says("send test --wait all", 0)
 
-    def test_ipv6_is_not_used_by_a_cluster_of_ipv4(self):
+    def test_an_ipv4_cluster_does_not_switch_to_ipv6(self):
         first, second = add_dual_stack(self.rack), add_dual_stack(self.rack, "--join=both.test")
         sh(f"echo {first.ipv6} both.test >> {TOP}/hosts; echo {first.ip} both.test >> {TOP}/hosts")
         for host in self.rack.hosts:
@@ -74,14 +74,14 @@ class Ipv6Test(RackTest):
         assert second.launch().wait(DEADLINE) == 1
         assert "IPv6, but all peers have IPv4" in second.log()
 
-    def test_ipv6_gives_way_to_an_ipv4_address_that_comes_late(self):
+    def test_a_single_agent_switches_to_an_ipv4_address_that_appears_later(self):
         host = start_ipv6_only(self.rack)
         host.sh("ip address add 10.22.0.1/24 dev eth0")
         until(host.members, ["n1 10.22.0.1"])
         assert listens_on_ipv6(host) == [False, False]
         assert "warning" not in host.says("reload", 0)
 
-    def test_ipv6_behind_a_bind_of_ipv4_has_its_own_remedy(self):
+    def test_an_ipv6_seed_with_an_ipv4_bind_gets_a_hint_that_works(self):
         first = start_ipv6_only(self.rack)
         host = add_dual_stack(self.rack, "--bind=0.0.0.0", f"--join={first.ip}")
         host.start()
@@ -92,7 +92,7 @@ class Ipv6Test(RackTest):
         host.start()
         meet(self.rack.hosts)
 
-    def test_ipv6_link_local_addresses_are_said_to_be_unsupported(self):
+    def test_link_local_addresses_are_reported_as_unsupported(self):
         first = start_ipv6_only(self.rack)
         first.says("join fe80::1%eth0", 2, "zone IDs and link-local IPv6 addresses are not")
         first.says("join fe80::1", 1, "link-local IPv6 addresses are not supported")
@@ -114,7 +114,7 @@ class Ipv6Test(RackTest):
             said = host.says("doctor", 3, f"this host has no {version} address")
             assert "open UDP" not in said, said
 
-    def test_ipv6_addresses_that_pass_are_not_advertised(self):
+    def test_temporary_and_deprecated_addresses_are_not_advertised(self):
         first = start_ipv6_only(self.rack)
         host = self.rack.add()
         host.flags = [f"--join={first.ip}"]

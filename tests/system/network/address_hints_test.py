@@ -22,7 +22,7 @@ def apply_hint(flags, output):
             *(f"{flag}={shlex.split(value)[0]}" for flag, value in values)]
 
 
-class AddressAdviceTest(RackTest):
+class AddressHintsTest(RackTest):
     def add(self, flags):
         host = self.rack.add()
         host.flags = flags.format(ip=host.ip, other=f"10.22.0.1{len(self.rack.hosts):02}").split()
@@ -62,7 +62,7 @@ class AddressAdviceTest(RackTest):
         meet(self.rack.hosts)
 
     @with_tolerance()
-    def test_hints_for_a_former_member_work(self):
+    def test_hints_for_a_former_member_that_advertises_a_wrong_port_work(self):
         _, host = self.rack.start(2)
         for port, end in (7951, host.stop), (7952, host.kill):
             save([host])
@@ -88,3 +88,16 @@ class AddressAdviceTest(RackTest):
             host.start()
             output = host.says(f"join {router.ip}:8001", 1, "connection refused")
             self.assertNotIn("same gossip port", output)
+
+    def start_with(self, *flags):
+        """Only with these flags, so without the default seed of the rack."""
+        host = self.rack.add()
+        host.flags = list(flags)
+        host.start()
+        return host
+
+    @with_tolerance()
+    def test_the_hint_for_an_address_that_the_host_lacks_mentions_interfaces_and_nat(self):
+        host = self.start_with("--advertise=10.23.0.2", "--join=10.22.0.99")
+        for line in "status --check", "doctor":
+            host.says(line, 3, "does not have the address 10.23.0.2", "interface", "NAT")

@@ -1,4 +1,4 @@
-"""Hosts behind NATs, firewalls and proxies, and what they say."""
+"""Hosts behind NATs, firewalls and proxies, and the problems that they report."""
 
 import contextlib
 import pathlib
@@ -33,7 +33,7 @@ def write_key(host):
 
 
 class NatTest(RackTest):
-    def test_all_passes_a_nat_that_changes_ports(self):
+    def test_joins_events_and_doctor_work_through_a_nat_that_changes_ports(self):
         self.rack.start(1)
         host = self.rack.add()
         change_source_port(host)
@@ -44,7 +44,7 @@ class NatTest(RackTest):
             each.says("doctor", 0, "udp ok")
 
     @with_tolerance()
-    def test_a_first_host_with_its_inner_address_is_told_on_both_sides(self):
+    def test_a_seed_that_advertises_its_private_address_is_reported_on_both_hosts(self):
         first, second = self.rack.add(), self.rack.add()
         first.flags, second.flags = [f"--advertise={INNER}"], []
         for host in self.rack.hosts:
@@ -61,7 +61,7 @@ class NatTest(RackTest):
             host.says("status --check", 0)
 
     @with_tolerance()
-    def test_a_host_that_only_dials_out_fails_once_and_says_why(self):
+    def test_a_host_that_blocks_inbound_traffic_stays_failed_and_reports_the_cause(self):
         first, _, host = self.rack.start(3)
         host.sh("nft 'table ip in { chain in { type filter hook prerouting priority -400; "
                 "meta l4proto { tcp, udp } th dport 7946 drop; }; }'")
@@ -73,7 +73,7 @@ class NatTest(RackTest):
         host.sh("nft delete table ip in")
         first.says("members --status alive --tag load=1", 0, "n3")
 
-    def test_an_advertised_seed_that_leads_to_another_agent_is_reported(self):
+    def test_a_new_host_that_advertises_the_address_of_its_seed_is_reported(self):
         [first] = self.rack.start(1)
         key = write_key(first)
         for flags in ([], ["--cluster=other"], [key]):
@@ -128,7 +128,7 @@ class NatTest(RackTest):
                    "set --advertise")
         assert first.log().count("event=address.shared") == 1
 
-    def test_a_join_names_a_firewall_and_an_address_that_leads_back(self):
+    def test_join_errors_identify_a_firewall_and_the_agents_own_address(self):
         [first], host = self.rack.start(1), self.rack.add()
         host.flags = []
         host.start()
@@ -146,7 +146,7 @@ class NatTest(RackTest):
         until(lambda: "leads back to this agent" in host.log())
 
     @with_tolerance()
-    def test_history_knows_that_a_proxy_has_answered(self):
+    def test_why_and_history_report_a_proxy_that_accepts_connections_for_a_dead_agent(self):
         first, _, host = self.rack.start(3)
         with host.entered():
             proxy = socket.create_server(("", 15001))
@@ -166,7 +166,7 @@ class NatTest(RackTest):
 
 class OlderMemberTest(ReleasedTest):
     @with_tolerance()
-    def test_an_older_member_stays_and_is_named(self):
+    def test_an_older_peer_of_a_host_behind_a_nat_stays_alive_and_doctor_names_the_link(self):
         old, host = self.rack.add(), self.rack.add()
         old.program = self.first_release
         change_source_port(host)

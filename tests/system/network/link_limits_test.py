@@ -1,12 +1,13 @@
-"""High latency must not be reported as a blocked port."""
+"""Links with high latency or a small MTU. High latency must not be reported as a blocked port."""
 
 from tests.harness import timing
 from tests.harness.rack import RackTest
+from tests.harness.rack import meet
 
 
-class SlowLinkTest(RackTest):
+class LinkLimitsTest(RackTest):
     @timing.test(limit=0.15)
-    def test_a_distant_host_joins_and_passes_the_doctor(self) -> None:
+    def test_a_host_with_a_round_trip_of_700_ms_joins_and_passes_doctor(self) -> None:
         first, _ = self.rack.start(2)
         far = self.rack.add()
         far.flags = []
@@ -26,3 +27,12 @@ class SlowLinkTest(RackTest):
         second.drop("tcp dport 7946")
         self.assertRegex(first.muster("doctor --timeout 2500ms"),
                          "^3 .*tcp wrong no response from n2 .*udp ok ")
+
+    def test_a_host_joins_through_a_tunnel_that_drops_large_packets(self):
+        self.rack.start(4, f"--tag=note={'x' * 480}")
+        host = self.rack.add()
+        for each in self.rack.hosts:
+            each.sh("ip link set eth0 gso_max_segs 1")  # as on a wire
+        host.drop("ip length > 1400")
+        host.start()
+        meet(self.rack.hosts)
