@@ -1,4 +1,4 @@
-"""What a change of the cluster's name must leave alone (src/manual/clusters.md)."""
+"""A change of the cluster name neither loses data nor leaks it into another cluster."""
 
 import os
 import re
@@ -9,10 +9,10 @@ from tests.harness.rack import save
 from tests.harness.rack import stays
 from tests.harness.rack import until
 from tests.harness.slow_syncs import SlowSyncs
-from tests.system.clusters.clusters_test import Clusters
-from tests.system.clusters.clusters_test import name
-from tests.system.clusters.clusters_test import rename
-from tests.system.clusters.clusters_test import values
+from tests.system.clusters.named_clusters import ClusterTest
+from tests.system.clusters.named_clusters import name
+from tests.system.clusters.named_clusters import rename
+from tests.system.clusters.named_clusters import values
 
 
 def events(host):
@@ -24,14 +24,14 @@ def notes(host):
     return re.findall(r'"payload":"(\w+)"', lines)
 
 
-class NamingTest(Clusters):
+class NameChangeDataTest(ClusterTest):
     def pair(self, cluster):
         hosts = [self.start(cluster) for _ in range(2)]
         self.join(*hosts)
         save(hosts)
         return hosts
 
-    def test_naming_a_single_host_keeps_its_events_and_removals_local(self):
+    def test_a_single_host_that_gets_a_cluster_name_keeps_old_events_and_removals_local(self):
         (prod,), host = self.form("prod", 1), self.start("default")
         for line in "note old", "config x --key db --retain", "config --key db --retain":
             host.succeeds(f"send {line}")
@@ -59,7 +59,7 @@ class NamingTest(Clusters):
         until(lambda: "prod" in values(moved))
         stays(lambda: values(prod), {"db": "prod", "prod": "prod"})
 
-    def test_naming_does_not_bring_plain_events_into_another_cluster(self):
+    def test_a_moved_host_brings_no_old_events_into_another_cluster(self):
         (prod,), staging = self.form("prod", 1), self.pair("staging")
         staging[1].succeeds("send note wipe --wait all")
         rename(staging[0], "prod")
@@ -67,7 +67,7 @@ class NamingTest(Clusters):
         stays(lambda: notes(prod), [], 6)
         staging[0].says("status --check", 0)
 
-    def test_naming_a_cluster_without_values_loses_no_event(self):
+    def test_renaming_a_cluster_without_values_loses_no_event(self):
         hosts = self.pair("old")
         hosts[1].succeeds("send note before --wait all")
         rename(hosts[0], "new")
@@ -76,7 +76,7 @@ class NamingTest(Clusters):
         self.join(*hosts)
         until(lambda: notes(hosts[0]), ["before", "during"])
 
-    def test_naming_keeps_later_values_across_restarts_and_an_archive(self):
+    def test_values_set_after_the_name_change_survive_restarts_and_archiving(self):
         (first,), second, lone = self.form("old", 1), self.start("new"), self.start("new")
         rename(first, "new")
         self.join(second, first)
@@ -89,7 +89,7 @@ class NamingTest(Clusters):
             until(lambda: values(host), {"n1": "set", "n2": "set", "n3": "set"})
         first.says("status --check", 3, "were archived")
 
-    def test_naming_does_not_displace_a_later_value_of_the_destination(self):
+    def test_a_moved_host_does_not_overwrite_a_newer_value_of_the_destination(self):
         (prod,), (host,) = self.form("prod", 1), self.form("staging", 1)
         rename(host, "prod")
         host.succeeds("send config early --key db --retain")
@@ -98,7 +98,7 @@ class NamingTest(Clusters):
         host.says("history", 0, "archived in")
         stays(lambda: values(prod)["db"], "late")
 
-    def test_naming_does_not_carry_what_the_old_cluster_has_set_since(self):
+    def test_moved_hosts_bring_no_value_that_the_old_cluster_set_during_the_move(self):
         (prod,), staging = self.form("prod", 1), self.form("staging", 3)
         rename(staging[0], "prod")
         staging[1].succeeds("send config later --key db --retain")
@@ -108,7 +108,7 @@ class NamingTest(Clusters):
         self.join(staging[0], prod)
         stays(lambda: values(prod), {"db": "prod", "prod": "prod"}, 6)
 
-    def test_naming_after_a_test_event_on_each_host_costs_no_value(self):
+    def test_events_sent_before_the_first_cluster_name_cause_no_loss_of_values(self):
         hosts = [self.start("default") for _ in range(2)]
         for host in hosts:
             host.succeeds("send note test")
@@ -120,7 +120,7 @@ class NamingTest(Clusters):
             until(lambda: values(host), {"flag": "on"})
             assert "cluster.data" not in host.log(), host.log()
 
-    def test_naming_fails_the_check_when_all_former_peers_have_followed(self):
+    def test_the_status_check_fails_if_all_hosts_have_moved_and_archived_their_data(self):
         hosts, others = self.form("old", 2), self.form("new", 2)
         others[0].succeeds("send config new --key old --retain --wait all")
         for host in hosts:

@@ -1,4 +1,4 @@
-"""The operator says whether a new cluster name is a rename or a move (src/manual/clusters.md)."""
+"""`restart --cluster-data` keeps or archives the data of the old cluster."""
 
 import glob
 import json
@@ -8,11 +8,11 @@ from tests.harness.machine import write
 from tests.harness.rack import ReleasedTest
 from tests.harness.rack import stays
 from tests.harness.rack import until
-from tests.system.clusters.clusters_test import Clusters
-from tests.system.clusters.clusters_test import follow
-from tests.system.clusters.clusters_test import name
-from tests.system.clusters.clusters_test import rename
-from tests.system.clusters.clusters_test import values
+from tests.system.clusters.named_clusters import ClusterTest
+from tests.system.clusters.named_clusters import follow
+from tests.system.clusters.named_clusters import name
+from tests.system.clusters.named_clusters import rename
+from tests.system.clusters.named_clusters import values
 
 OLD = {"db": "old", "old": "old"}
 PROD = {"db": "prod", "prod": "prod"}
@@ -36,8 +36,8 @@ def settle(hosts, wanted):
         host.says("status --check", 0)
 
 
-class BesideOthers:
-    """The hosts that are told nothing run `other_program()`."""
+class MixedClusterCases:
+    """The hosts that restart without --cluster-data run `other_program()`."""
 
     def form_mixed(self, count):
         hosts = self.form("old", count, self.other_program())
@@ -74,7 +74,7 @@ class BesideOthers:
         peer.says("status --check", 3, "were archived")
         settle([told], {})
 
-    def test_archive_makes_a_new_host_for_an_unrelated_rename(self):
+    def test_after_archive_a_host_joins_an_unrelated_rename_like_a_new_host(self):
         (host,), (moved,) = self.form("old", 1, self.other_program()), self.form("staging", 1)
         rename(host, "new")
         tell(moved, "new", "archive")
@@ -84,11 +84,11 @@ class BesideOthers:
             each.says("status --check", 0)
 
 
-class ClusterDataTest(BesideOthers, Clusters):
+class ClusterDataTest(MixedClusterCases, ClusterTest):
     def other_program(self):
         return self.rack.program
 
-    def test_keep_holds_beside_new_hosts_with_values_and_after_a_crash(self):
+    def test_keep_merges_with_the_values_of_new_hosts_even_after_a_crash(self):
         others, hosts = self.form("new", 2), self.form("old", 2)
         for host in hosts:
             tell(host, "new", "keep")
@@ -97,7 +97,7 @@ class ClusterDataTest(BesideOthers, Clusters):
             self.join(host, others[0])
         settle(hosts + others, OLD | {"new": "new"})
 
-    def test_archive_protects_an_empty_host_and_can_be_restored(self):
+    def test_archive_shares_no_old_values_with_an_empty_host_and_can_be_restored(self):
         (host,), empty = self.form("old", 1), self.start("prod")
         tell(host, "prod", "archive")
         assert values(host) == {}
@@ -110,7 +110,7 @@ class ClusterDataTest(BesideOthers, Clusters):
         host.succeeds("restart --restore old")
         settle([host, empty], OLD | {"mine": "early"})
 
-    def test_archive_keeps_the_place_of_a_reader(self):
+    def test_after_archive_a_cursor_reads_the_values_of_the_new_cluster(self):
         (prod,), (host,) = self.form("prod", 1), self.form("old", 1)
         host.run("events --type user --cursor app --timeout 2s")
         host.succeeds("send config unread --key unread --retain")
@@ -140,7 +140,7 @@ class ClusterDataTest(BesideOthers, Clusters):
         host.succeeds("restart --restore old")
         settle([host, empty], OLD)
 
-    def test_a_choice_holds_for_one_change(self):
+    def test_the_flag_applies_to_only_one_name_change(self):
         (prod,), (host,) = self.form("prod", 1), self.form("old", 1)
         tell(host, "mid", "keep")
         rename(host, "prod")
@@ -148,7 +148,7 @@ class ClusterDataTest(BesideOthers, Clusters):
         host.says("status --check", 3, "events-of-mid.db")
         settle([prod], PROD)
 
-    def test_a_choice_holds_for_a_return_to_the_old_name(self):
+    def test_the_flag_applies_to_a_return_to_the_old_name(self):
         [host] = self.form("old", 1)
         rename(host, "new")
         tell(host, "old", "archive")
@@ -157,7 +157,7 @@ class ClusterDataTest(BesideOthers, Clusters):
         settle([host], {"db": "later"})
         assert os.path.exists(f"{host.data}/events-of-new.db")
 
-    def test_an_unused_or_rejected_choice_leaves_nothing_behind(self):
+    def test_an_unused_or_rejected_flag_does_not_affect_the_next_restart(self):
         [host] = self.form("old", 1)
         host.says("restart --cluster-data archive", 0, "no effect", "name has not changed")
         write(f"{host.data}.toml", 'cluster = "new"\nmistake = 1\n', 0o600)
@@ -172,17 +172,17 @@ class ClusterDataTest(BesideOthers, Clusters):
         assert not glob.glob(f"{host.data}/events-of-*")
 
 
-class OlderClusterDataTest(BesideOthers, Clusters, ReleasedTest):
+class ClusterDataWithReleaseTest(MixedClusterCases, ClusterTest, ReleasedTest):
     def other_program(self):
         return self.level_5_release
 
-    def test_an_older_agent_is_refused(self):
+    def test_the_flag_is_rejected_if_the_agent_is_too_old(self):
         host = self.start("old", self.level_5_release)
         name(host, "new")
         host.says("restart --cluster-data keep", 1, "too old", "0.13.0")
         assert host.get("/v1/status")["cluster"] == "old"
 
-    def test_a_rollback_refuses_a_choice_but_keeps_an_earlier_one(self):
+    def test_a_rollback_rejects_the_flag_but_keeps_the_result_of_an_earlier_one(self):
         link = f"{self.rack.folder}/installed"
         os.symlink(self.rack.program, link)
         [host] = self.form("old", 1, link)
