@@ -1,27 +1,21 @@
-"""What stands in the agent's closed files stays there, and only the file changes it."""
+"""Secrets from the config, token and key files never appear in responses, logs or errors."""
 
-import contextlib
 import os
 import re
 import subprocess
 
-from tests.harness import agents
 from tests.harness import routes
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
 from tests.harness.rack import read
 from tests.harness.rack import until
+from tests.system.security.secret_files import BODIES
+from tests.system.security.secret_files import MARK
+from tests.system.security.secret_files import SECRETS
+from tests.system.security.secret_files import TOKEN
+from tests.system.security.secret_files import start_with_secrets
+from tests.system.security.secret_files import write
 
-MARK = "hunter2"
-TOKEN = f"token-{MARK}-0123456789"
-SECRETS = {
-    "datastore": f'datastore = "redis://ann:url-{MARK}@127.0.0.1:1/0"',
-    "join": f'join = ["exec:false --token join-{MARK}", "exec:PASSWORD=env-{MARK} false"]',
-    "service": f'[[service]]\nname = "db"\nport = 5432\ncheck = "exec:PW=check-{MARK} false"\n'
-               f'check-timeout = "{DEADLINE}s"',
-    "url": f'[[service]]\nname = "web"\nport = 80\ncheck = "http:/health?token=query-{MARK}"',
-    "handler": f'[[handler]]\nmatch = {{ type = "user" }}\nrun = ["/bin/false", "run-{MARK}"]',
-}
 # Mistakes that people make in these settings.
 MISTAKES = [
     f'datastore = "redis://ann:{MARK}@127.0.0.1:port"',
@@ -52,25 +46,6 @@ MISTAKES = [
 ]
 WRONG_TOKENS = [TOKEN, f"{TOKEN} read", f"read {MARK}", f"read={TOKEN}", f"read {TOKEN} x",
                 f"read {TOKEN}\nuse {TOKEN}"]
-BODIES = ["", "{", {}, {"status": "up"}, {"check": ""}, {"check": "tcp", "every": "1s"},
-          {"tags": {"a": "b"}}, {"name": "hello"}, {"reason": "x"}]
-
-
-def write(path, text):
-    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
-        file.write(text + "\n")
-
-
-def start_with_secrets(rack):
-    host = rack.add(f"--config={rack.folder}/muster.toml", "--log-level=debug",
-                    "--http=127.0.0.1:7980", f"--http-tokens={rack.folder}/tokens",
-                    f"--key-file={rack.folder}/keys")
-    host.flags.remove("--join=10.22.0.1")
-    write(f"{rack.folder}/muster.toml", "\n".join(SECRETS.values()))
-    write(f"{rack.folder}/tokens", f"operate {TOKEN}")
-    write(f"{rack.folder}/keys", host.muster("keygen").split()[1])
-    host.start()
-    return host
 
 
 def shown(text, key):
@@ -78,7 +53,7 @@ def shown(text, key):
 
 
 class SecretsTest(RackTest):
-    def test_no_answer_and_no_log_shows_a_secret(self):
+    def test_no_response_and_no_log_shows_a_secret(self):
         host = start_with_secrets(self.rack)
         key = read(f"{self.rack.folder}/keys").strip()
         host.says("send hello", 0)
@@ -90,7 +65,7 @@ class SecretsTest(RackTest):
         assert not any(each[1] for each in leaks), [each for each in leaks if each[1]]
         assert shown(host.log() + read(f"{host.data}/history.jsonl"), key) == []
 
-    def test_config_show_hides_what_its_help_says(self) -> None:
+    def test_config_show_hides_only_the_datastore_password_as_its_help_states(self) -> None:
         host = self.rack.add()
         write(f"{self.rack.folder}/muster.toml", "\n".join(SECRETS.values()))
         said = host.says(f"config show --config {self.rack.folder}/muster.toml", 0)
@@ -98,7 +73,7 @@ class SecretsTest(RackTest):
         host.says("config show --help", 0, "Passwords in the datastore URL are hidden",
                   "Everything else is printed as written")
 
-    def test_no_mistake_in_a_closed_file_shows_its_secret(self):
+    def test_no_error_about_an_invalid_config_token_or_key_file_shows_its_secret(self):
         host = start_with_secrets(self.rack)
         key = read(f"{self.rack.folder}/keys").strip()
         files = [*(("muster.toml", each) for each in MISTAKES),
@@ -116,7 +91,7 @@ class SecretsTest(RackTest):
             write(f"{self.rack.folder}/{name}", good)
         assert leaks == [], "\n".join(map(str, leaks))
 
-    def test_no_message_quotes_a_secret_in_the_wrong_place(self):
+    def test_no_error_quotes_a_secret_that_was_passed_as_another_setting_or_argument(self):
         host = start_with_secrets(self.rack)
         key = "q3Zk+8vT1/xLw0aYb7NcR5mUe2HsJd9PfG4oKi6tXyA="
         config = f"{self.rack.folder}/wrong.toml"
@@ -156,38 +131,3 @@ class SecretsTest(RackTest):
         said += str(routes.ask(host, "GET", f"/v1/members?status={key}"))
         until(lambda: "reload.failed" in host.log())
         assert shown(said + host.log(), key) == []
-
-    def test_no_request_changes_what_the_config_file_names(self):
-        host = start_with_secrets(self.rack)
-
-        def state():
-            service = host.get("/v1/services?name=db&status=down")["services"]
-            cursors = host.get("/v1/cursors?name=handler:*")["cursors"]
-            return ([(each["status"], each["reason"], each["tags"]) for each in service],
-                    [(each["name"], each["after"]) for each in cursors])
-
-        until(lambda: "exit" in str(state()))
-        before = state()
-        cursor = before[1][0][0]
-        host.says("tags set a=b", 0)  # an event that the handler passes over
-        with contextlib.closing(agents.Connection(host.socket)) as connection:
-            connection.request("GET", "/v1/events")
-            newest = next(line.split()[1].decode() for line in connection.getresponse()
-                          if line.startswith(b"id: "))
-        bodies = [each for each in BODIES if each != {"name": "hello"}] + [{"after": newest}]
-        list(routes.walk(host, ["db:5432", "db", "*", cursor], bodies, values=("1", cursor)))
-        status, _, text = routes.ask(host, "GET", f"/v1/events?cursor={cursor}",
-                                     headers={"Last-Event-ID": newest})
-        assert (status, "[[handler]]" in text) == (409, True), text
-        assert state() == before
-
-    def test_cursors_of_programs_leave_room_for_a_new_handler(self):
-        host = self.rack.add(f"--config={self.rack.folder}/muster.toml")
-        write(f"{self.rack.folder}/muster.toml", "")
-        host.start()
-        for number in range(1024):
-            routes.open_stream(host, f"/v1/events?cursor=reader{number}")
-        host.says("doctor", 3, "1024 of 1024 cursors")
-        write(f"{self.rack.folder}/muster.toml", SECRETS["handler"])
-        host.says("restart", 0)
-        assert len(host.get("/v1/cursors?name=handler:*")["cursors"]) == 1

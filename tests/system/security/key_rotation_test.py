@@ -1,6 +1,6 @@
-"""Hosts that miss a rotation, or the end of `keys replace`.
+"""`muster keys` when some members have no key, or miss a rotation or the end of a replacement.
 
-tests/unit/member/key_service_test.cc has all steps.
+tests/unit/member/key_service_test.cc covers each step.
 """
 
 import json
@@ -25,7 +25,7 @@ def replace(host, key, flags=""):
     return run.returncode, run.stdout
 
 
-class KeysTest(RackTest):
+class KeyRotationTest(RackTest):
     def test_members_without_a_key_count_as_responding(self) -> None:
         self.rack.start(2)
         key = subprocess.check_output([self.rack.program, "keygen"], text=True)
@@ -34,7 +34,7 @@ class KeysTest(RackTest):
         host.start()
         host.says("keys list", 0, "3 of 3 members responded, 2 of them without a key")
 
-    def test_a_rotation_names_rebooting_hosts_and_its_remedy_brings_them_back(self):
+    def test_a_rotation_lists_stopped_hosts_and_its_hint_lets_them_rejoin(self):
         old = subprocess.check_output([self.rack.program, "keygen"], text=True)
         for _ in range(4):
             host = self.rack.add()
@@ -65,7 +65,7 @@ class KeysTest(RackTest):
         assert "left" not in first.says("keys rotate", 0)
 
     @with_tolerance()
-    def test_a_leaked_key_does_not_return_with_a_host(self):
+    def test_hosts_that_miss_a_forced_replacement_rejoin_without_the_leaked_key(self):
         old, new = (subprocess.check_output([self.rack.program, "keygen"], text=True)
                     for _ in range(2))
         for _ in range(7):
@@ -78,7 +78,7 @@ class KeysTest(RackTest):
         away = [killed, also_killed, frozen, cut]
         for host in first, *away:
             assert replace(host, new)[0] == 3
-        # Before the end, a restart costs neither the membership nor the new key.
+        # A restart during the replacement loses neither the membership nor the new key.
         first.kill()
         first.start()
         cut.says("restart", 0)
