@@ -1,4 +1,4 @@
-"""What the agent has confirmed is on its disk, or it says that it is not."""
+"""Each change that the agent acknowledges is on disk, or the agent warns that it is not."""
 
 import json
 import os
@@ -51,9 +51,9 @@ def request_of(route):
     return route.split()[0], target, json.dumps(body) if body != "" else ""
 
 
-class DurableTest(RackTest):
+class AcknowledgedWritesTest(RackTest):
     @timing.test(limit=0.1)  # the agent waits only 200 ms for the write of an event
-    def test_a_kill_takes_back_no_confirmed_change(self):
+    def test_each_acknowledged_change_survives_sigkill(self):
         host = self.rack.add()
         prepare(host)
         writes = {each for each in routes.all_routes(host) if not each.startswith("GET")}
@@ -66,7 +66,7 @@ class DurableTest(RackTest):
             text = routes.ask(host, "GET", where)[2]
             assert f'"{shown[1:]}"' not in text if shown[0] == "!" else shown in text, (route, text)
 
-    def test_on_a_full_disk_each_change_says_that_it_is_in_memory(self):
+    def test_on_a_full_disk_each_change_warns_that_it_is_only_in_memory(self):
         host = self.rack.add()
         sh(f"mkdir -m 700 {host.data}; mount -t tmpfs -o size=2m,mode=700 disk {host.data}")
         prepare(host)

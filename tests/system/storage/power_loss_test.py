@@ -1,4 +1,4 @@
-"""A host loses power below its file system while it receives events, and its reader misses none.
+"""A host's disk loses power while the host receives events, and its reader misses none.
 
 The sender keeps all events, so not even a gap is accepted. TEST_CUTS sets the total number of cuts,
 and TEST_SEED repeats their random choices.
@@ -26,7 +26,7 @@ CUTS_PER_TEST = math.ceil(int(os.environ.get("TEST_CUTS", 5)) / CUT_TESTS)
 SEED = int(os.environ.get("TEST_SEED", random.randrange(10**9)))
 
 
-class PowerCutsTest(RackTest):
+class PowerLossTest(RackTest):
     def setUp(self) -> None:
         super().setUp()
         self.sender, self.host = (self.rack.add("--event-history=1000000") for _ in range(2))
@@ -118,5 +118,5 @@ class PowerCutsTest(RackTest):
     def test_disk_loses_power_after_the_pending_file_with_flushes_of_200_ms(self) -> None:
         self.cut_repeatedly(0.2, "events.db-pending")
 
-    def test_disk_loses_power_after_the_log(self) -> None:
+    def test_disk_loses_power_after_the_write_ahead_log_is_written(self) -> None:
         self.cut_repeatedly(0.1, "events.db-wal")

@@ -1,4 +1,4 @@
-"""The data folder on ext4: what a power cut leaves, and a frozen disk (src/manual/files.md)."""
+"""The data directory on a disk that loses its cache, is full or is frozen (src/manual/files.md)."""
 
 import contextlib
 import json
@@ -19,7 +19,7 @@ BEFORE_THE_KERNEL = 20
 
 
 def after_a_power_cut(host: Host) -> dict[str, bytes]:
-    """The files on a copy of the device, which lacks all that is only in the cache."""
+    """The files on a copy of the device, which lacks whatever is only in the page cache."""
     copy = f"{host.data}.copy"
     with contextlib.suppress(subprocess.CalledProcessError):  # it changed during the copy
         sh(f"mkdir -p {copy}; cp {host.data}.image {copy}.image\n"
@@ -49,7 +49,7 @@ def waits_for_a_thaw(host: Host) -> list[str]:
             if "State:\tD" in read(f"{task}/status")]
 
 
-class DisksTest(RackTest):
+class DiskFaultsTest(RackTest):
     def add_with_disk(self) -> Host:
         host: Host = self.rack.add()
         sh(f"mkdir {host.data}; mkfs.ext4 -q -m0 {host.data}.image 16M >/dev/null\n"
@@ -58,7 +58,7 @@ class DisksTest(RackTest):
         return host
 
     @timing.test(limit=2)
-    def test_each_confirmed_change_reaches_the_device(self) -> None:
+    def test_each_acknowledged_change_is_synced_to_the_block_device(self) -> None:
         hosts = [self.add_with_disk(), self.add_with_disk()]
         for host in hosts:
             host.start()
@@ -104,7 +104,7 @@ class DisksTest(RackTest):
         until(lambda: b"stored" in after_a_power_cut(host).get("events.db-wal", b""))
         host.kill()
         sender.succeeds("send row missed")
-        # A power cut also takes the index of the log.
+        # A power cut also loses the index of the write-ahead log.
         sh(f"rm {host.data}/*-shm; sync -f {host.data}; cd {host.data}\n"
            "for size in 1M 1k; do dd if=/dev/zero of=filler$size bs=$size 2>/dev/null || sync -f ."
            "; done")
@@ -136,7 +136,7 @@ class DisksTest(RackTest):
         finally:
             sh(f"fsfreeze -u {host.data}")
 
-    def test_a_new_program_answers_on_a_disk_that_freezes_as_it_starts(self) -> None:
+    def test_an_upgraded_agent_responds_although_the_disk_freezes_as_it_starts(self) -> None:
         sender, host = self.rack.add(), self.add_with_disk()
         link = Path(f"{host.data}.program")
         link.symlink_to(host.program)

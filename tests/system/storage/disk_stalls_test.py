@@ -139,7 +139,7 @@ def frozen(disk: str) -> Iterator[None]:
         sh(f"fsfreeze -u {disk}")
 
 
-class StallsTest(RackTest):
+class DiskStallsTest(RackTest):
     def setUp(self) -> None:
         super().setUp()
         # With these limits, the history drops no event and the agent rejects none.
