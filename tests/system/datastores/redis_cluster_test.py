@@ -90,7 +90,7 @@ class RedisClusterTest(RackTest):
         for node in target, source:
             node.do(f"CLUSTER SETSLOT {self.slot} NODE {target.id}")
 
-    def test_redis_cluster_with_dead_and_frozen_nodes_in_the_url(self):
+    def test_dead_and_frozen_nodes_in_the_url_are_skipped(self):
         owner, dead, frozen, live = self.start_cluster(4)
         old = self.start_agent(dead.address)
         old.says("presence list", 0, "1 record")
@@ -106,7 +106,7 @@ class RedisClusterTest(RackTest):
             node.process.kill()
         new.says("presence list", 1, dead.address, live.address, "connection refused")
 
-    def test_redis_cluster_fails_over(self):
+    def test_agents_follow_a_failover(self):
         owner, seed, first, second = self.start_cluster(4)
         for replica in first, second:
             self.replicate(replica, owner)
@@ -123,13 +123,13 @@ class RedisClusterTest(RackTest):
             hosts[0].says("presence list", 0, hosts[-1].name)
             until(lambda: len(replica.rows()), len(hosts))
 
-    def test_redis_cluster_skips_a_node_that_reports_clusterdown(self):
+    def test_a_node_that_reports_clusterdown_is_skipped(self):
         owner, lost = self.start_cluster(2)
         lost.do("CLUSTER RESET")
         self.start_agent(lost.address).says("presence list", 1, "CLUSTERDOWN")
         self.start_agent(lost.address, owner.address).says("presence list", 0, "1 record")
 
-    def test_redis_cluster_in_each_state_of_a_slot_migration(self):
+    def test_each_state_of_a_slot_migration_works_or_suggests_a_fix(self):
         source, target = self.start_cluster(2)
         host = self.start_agent(source.address)
         host.says("presence list", 0, "1 record")
@@ -150,7 +150,7 @@ class RedisClusterTest(RackTest):
         assert (len(source.rows()), len(target.rows())) == (0, 2)
 
     @timing.test(limit=0.5)
-    def test_redis_cluster_reshards_without_an_error(self):
+    def test_resharding_causes_no_error(self):
         source, target = self.start_cluster(2)
         host = self.start_agent(source.address)
         host.says("presence list", 0, "1 record")
@@ -166,12 +166,12 @@ class RedisClusterTest(RackTest):
             assert reader.wait(DEADLINE) == 0
             source, target = target, source
 
-    def test_redis_cluster_whose_redirects_form_a_loop(self):
+    def test_a_redirect_loop_is_reported(self):
         first, second = self.start_cluster(2)
         first.do(f"CLUSTER SETSLOT {self.slot} NODE {second.id}")
         self.start_agent(first.address).says("presence list", 1, "MOVED", "--cluster check")
 
-    def test_redis_cluster_with_each_type_of_endpoint(self):
+    def test_redirects_are_followed_for_each_endpoint_type(self):
         owner, seed = self.start_cluster(2, ip="::1")
         host = self.start_agent("127.0.0.2:1", seed.address, host=self.server)
 
@@ -198,7 +198,7 @@ class RedisClusterTest(RackTest):
                         "-keyout", path, "-out", path, *flags], check=True, capture_output=True)
         return path
 
-    def test_redis_cluster_gets_the_password_only_after_tls_has_verified_the_node(self):
+    def test_the_password_is_sent_only_after_tls_has_verified_the_node(self):
         authority = self.certificate("ca")
         right, wrong = (self.certificate(name, "-CA", authority, "-CAkey", authority, "-addext",
                                          "basicConstraints=CA:FALSE", "-addext",

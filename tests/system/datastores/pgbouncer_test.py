@@ -17,7 +17,7 @@ AS_NOBODY = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-group
 LIMITS = {"plain": ("0", "4s"), "strict": ("3500ms", "3500ms"), "lax": ("1min", "4s")}
 
 
-class PoolersTest(RackTest):
+class PgBouncerTest(RackTest):
     """PgBouncer has a database for each pool mode. Each of its pools has one connection."""
 
     def setUp(self):
@@ -67,7 +67,7 @@ class PoolersTest(RackTest):
         self.host.start()
         return url
 
-    def test_pooled_statements_have_a_limit_that_no_other_client_gets(self):
+    def test_the_statement_timeout_applies_to_the_agent_but_not_to_other_clients(self):
         self.start_pooler()
         self.use("session")
         self.host.says("presence list", 0, "n1")
@@ -92,7 +92,7 @@ class PoolersTest(RackTest):
                      " WHERE wait_event = 'PgSleep'")
             self.host.says("presence list", 0, "n1")
 
-    def test_pooler_errors_have_remedies(self):
+    def test_login_and_database_errors_suggest_a_fix(self):
         self.start_pooler("query_wait_timeout = 1")
         for database, login, *parts in [
                 ("session", "plain:wrong", "authentication failed", "add them to PgBouncer's"),
@@ -104,7 +104,7 @@ class PoolersTest(RackTest):
             self.use(database, login)
             self.host.says("presence list", 1, *parts)
 
-    def test_pooler_without_room_for_a_client(self):
+    def test_reaching_max_client_conn_is_reported_with_a_fix(self):
         self.start_pooler("max_client_conn = 0")
         self.use("session")
         self.host.says("presence list", 1, "max_client_conn", "raise this limit in pgbouncer.ini")
