@@ -1,8 +1,15 @@
 """How `muster doctor` and `muster why` report problems."""
 
+import re
+
+from tests.harness import timing
 from tests.harness.machine import AS_NOBODY
 from tests.harness.rack import RackTest
+from tests.harness.rack import meet
 from tests.harness.rack import sh
+from tests.harness.rack import until
+from tests.system.diagnostics.config_files import configure
+from tests.system.diagnostics.config_files import start_with_file
 
 GOSSIP_PORT = ("udp dport 7946", "tcp dport 7946")
 
@@ -48,9 +55,51 @@ class DoctorTest(RackTest):
         sh(f"{set_limit}$(prlimit --nproc --noheadings --raw --output=SOFT):")
         host.says("doctor", 0, "MiB of disk space are free")
 
+    @timing.test(limit=1)  # an attempt to join ends after 1.5 s
+    def test_a_rejected_join_is_a_problem_only_while_the_agent_is_alone(self):
+        [first] = self.rack.start(1)
+        host = start_with_file(self.rack, 'cluster = "shop"', joins=False)
+        assert "connection refused" in host.muster(f"join {first.ip}:1")
+        host.says("doctor", 0)
+        assert "belongs to cluster" in host.muster(f"join {first.ip}")
+        host.says("doctor", 3, "its last join was rejected", "set the same 'cluster' on both hosts")
+        friend = start_with_file(self.rack, 'cluster = "shop"', joins=False)
+        friend.says(f"join {host.ip}", 0)
+        meet([host, friend])
+        assert "belongs to cluster" in host.muster(f"join {first.ip}")
+        host.says("doctor", 0)
+        friend.stop()
+        host.says("doctor", 0, "the only live member")
+        assert "belongs to cluster" in host.muster(f"join {first.ip}")
+        host.says("doctor", 3, "its last join was rejected")
+        host.says("restart", 0)
+        assert "last join was rejected" not in host.muster("doctor")
+
+    def test_a_broken_handler_is_reported_until_it_is_fixed(self):
+        program, switch = f"{self.rack.folder}/handler", f"{self.rack.folder}/works"
+        sh(f"printf '#!/bin/sh\\ntest -e {switch}\\n' > {program}")
+        host = start_with_file(self.rack, f'[[handler]]\nmatch.type = "user"\nrun = ["{program}"]')
+        host.says("doctor", 3, f"[[handler]] number 1 cannot run: {program} is not executable")
+        remedy = re.search(r"try: sudo (chmod a\+rx \S+)", host.said)[1]
+        host.says("send hello", 0)
+        until(lambda: "handler.failed" in host.log())
+        sh(remedy)  # the event is still queued
+        host.says("doctor", 3,
+                  f"the last run of [[handler]] number 1 ({program}) failed: exit code 1")
+        sh(f"echo >> {program}")
+        host.says("doctor", 0, "has not run since its program was changed")
+        host.says("send hello", 0)
+        host.says("doctor", 3, "exit code 1")
+        sh(f"touch {switch}")
+        host.says("send hello", 0)
+        assert "has not run" not in host.says("doctor", 0, "handlers ok")
+        configure(host, "")
+        host.says("restart", 0)
+        assert "handlers" not in host.says("doctor", 0)
+
 
 class WhyTest(RackTest):
-    def test_a_replacement_is_not_a_failure_that_lacks_evidence(self) -> None:
+    def test_a_replaced_member_is_not_explained_as_a_failure_without_evidence(self) -> None:
         first, second = self.rack.start(2)
         second.kill_all()
         second.flags.append("--name=successor")
