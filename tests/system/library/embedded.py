@@ -1,4 +1,4 @@
-"""Programs with a member in them, on the hosts of a rack. The test tells them what to call."""
+"""Test programs that embed a member and run on the hosts of a rack, controlled through a socket."""
 
 import contextlib
 import dataclasses

@@ -27,7 +27,7 @@ class ProtobufTest(LibraryTest):
                    SOURCES / "with_protobuf.cpp")
 
     def attempt(self, *link):
-        """Links the program so, and runs it to its end. Returns the outcome of muster_open()."""
+        """Links the program with these flags, and runs it. Returns the outcome of muster_open()."""
         host = self.add_host()
         program = self.watch(CProgram(host, self.build("g++", f"{host.name}.program", *link)))
         outcome = program.call("open", *settings_of(host))
@@ -66,7 +66,7 @@ class ProtobufTest(LibraryTest):
 
 
 class DebianTest(ProtobufTest):
-    def test_the_protobuf_of_debian_shared_and_static(self):
+    def test_a_program_can_link_debians_protobuf_shared_or_static(self):
         self.compile()
         self.works("main.o", "-lprotobuf", *LINKED)
         self.works("main.o", *LINKED, "-lprotobuf")
@@ -77,7 +77,7 @@ class DebianTest(ProtobufTest):
 class CondaTest(ProtobufTest):
     __test__ = bool(CONDA)
 
-    def test_the_protobuf_of_conda_forge_shared_and_static(self):
+    def test_conda_forges_protobuf_works_or_is_rejected_with_an_error(self):
         self.compile(f"-isystem{CONDA}/include")
         shared = succeed("pkg-config", "--libs", "protobuf",
                          env={**os.environ, "PKG_CONFIG_LIBDIR": f"{CONDA}/lib/pkgconfig"}).split()

@@ -6,13 +6,13 @@ import os
 from tests.compat import releases
 from tests.harness.rack import ReleasedTest
 from tests.harness.rack import until
-from tests.system.library.agents_test import BesideAgents
 from tests.system.library.embedded import CProgram
 from tests.system.library.embedded import LibraryTest
 from tests.system.library.embedded import SOURCES
 from tests.system.library.embedded import error_of
 from tests.system.library.embedded import settings_of
 from tests.system.library.embedded import statuses
+from tests.system.library.interoperability_cases import InteroperabilityCases
 
 
 class ReleaseTest(LibraryTest, ReleasedTest):
@@ -20,16 +20,16 @@ class ReleaseTest(LibraryTest, ReleasedTest):
     released = ""  # the path of a program, or of a folder with a library and its headers
 
 
-class ReleasedAgents(BesideAgents, ReleaseTest):
-    """Today's library runs beside them."""
+class ReleasedAgents(InteroperabilityCases, ReleaseTest):
+    """Released agents run with the current library."""
 
     def setUp(self):
         super().setUp()
         self.rack.program = self.released
 
 
-class ReleasedLibrary(BesideAgents, ReleaseTest):
-    """It runs beside today's agents."""
+class ReleasedLibrary(InteroperabilityCases, ReleaseTest):
+    """A released library runs with the current agents."""
 
     def setUp(self):
         super().setUp()
@@ -37,7 +37,7 @@ class ReleasedLibrary(BesideAgents, ReleaseTest):
 
 
 class ReleasedHeaders(ReleaseTest):
-    """A program is compiled and linked with a release, and then runs with today's library."""
+    """A program is compiled and linked with a release, and then runs with the current library."""
 
     def build_and_upgrade(self, compiler, source):
         self.install_library(f"{self.released}/{releases.LIBRARY}")

@@ -1,4 +1,4 @@
-"""Bad settings get the errors of `muster agent`, and remedies that work as they stand."""
+"""Invalid settings cause the same errors as in `muster agent`, and the suggested fixes work."""
 
 import re
 import socket
@@ -10,7 +10,7 @@ from tests.system.library.embedded import succeed
 from tests.system.library.embedded import write_key
 from tools.examples.library import muster
 
-# Bad settings; and a pattern for the words of the remedy that mend them, if it has such words.
+# Invalid settings, and a pattern for the corrected values in the hint, if it has any.
 # They replace the value of the last setting, or the whole setting if they begin with "--".
 BAD = [
     (["name=two words"], r"--name NAME"),
@@ -46,7 +46,7 @@ def name_of(setting):
 
 
 class SettingsTest(LibraryTest):
-    """All runs on the loopback address of the test's own network."""
+    """Everything runs on the loopback address of the test's own network."""
 
     def setUp(self):
         super().setUp()
@@ -77,7 +77,7 @@ class SettingsTest(LibraryTest):
         self.assertIn("\n  try: ", error.text)
         return error
 
-    def test_bad_values(self):
+    def test_invalid_values_cause_the_same_error_as_in_the_agent(self):
         self.maxDiff = None
         for settings, pattern in BAD:
             error = self.same_error(*settings)
@@ -87,7 +87,7 @@ class SettingsTest(LibraryTest):
                 typed = words if words.startswith("--") else f"{name_of(settings[-1])}={words}"
                 self.works(*self.whole([*settings[:-1], typed]))
 
-    def test_a_bad_key_file(self):
+    def test_an_invalid_or_world_readable_key_file_is_rejected(self):
         path = write_key(self.host, "no key\n")
         self.same_error(f"key-file={path}")
         write_key(self.host, self.key).chmod(0o644)
@@ -96,7 +96,7 @@ class SettingsTest(LibraryTest):
         succeed("sh", "-c", re.search(r"chmod \S+ \S+", error.text)[0])
         self.works(*self.whole([f"key-file={path}"]))
 
-    def test_a_port_or_a_folder_that_is_in_use(self):
+    def test_a_port_or_data_directory_that_is_in_use_is_rejected(self):
         with socket.create_server(("127.0.0.1", 7946)):
             self.assertEqual(self.same_error().cause, "port_in_use")
         other = self.python_on(self.host)
@@ -105,12 +105,12 @@ class SettingsTest(LibraryTest):
         other.leave(agents.DEADLINE)
         self.works(*self.whole(["bind=127.0.0.2"]))
 
-    def test_each_way_to_write_a_setting(self):
+    def test_settings_are_accepted_with_and_without_flag_syntax(self):
         own = self.works("--name", "a", "--bind=127.0.0.1:0", "--tag role=db", "tag=b=c=d")
         self.assertEqual((own.name, own.tags), ("a", {"role": "db", "b": "c=d"}))
         self.assertRegex(own.address, r"^127\.0\.0\.1:[1-9]\d+$")
 
-    def test_what_only_an_agent_takes_is_refused(self):
+    def test_missing_repeated_and_agent_only_settings_are_rejected(self):
         for settings, named in (
                 ([], "name"), (["name=a", "name=b"], "name"), (["name=a", "--zone"], "zone"),
                 (["name=a", "http=127.0.0.1:80"], "http"), (["name=a", "join=exec:true"], "exec:")):
@@ -118,7 +118,7 @@ class SettingsTest(LibraryTest):
             self.assertEqual(error.code, muster.INVALID, error)
             self.assertRegex(error.text, f"(?s){named}.*\n  try: ")
 
-    def test_variables_are_no_settings(self):
+    def test_environment_variables_are_ignored(self):
         self.host.environment |= {"MUSTER_TAG": "role=db", "MUSTER_PROFILE": "moon"}
         self.member = self.python_on(self.host)
         self.assertEqual(self.works("name=a", "bind=127.0.0.1").tags, {})

@@ -1,4 +1,4 @@
-"""The example cache loses no key that had two replicas, while copies end and come."""
+"""The example cache loses no key that had two replicas while its processes stop and start."""
 
 import concurrent.futures
 import socket
@@ -17,7 +17,7 @@ WRITES_MAX = 5000
 KEYS_PER_CHANGE = 200  # otherwise a slow machine would have ever more keys to check
 
 
-class CacheTest(LibraryTest):
+class ExampleCacheTest(LibraryTest):
     def ask(self, ip, port, text):
         with self.agent.entered():
             client = socket.socket(type=socket.SOCK_DGRAM)
@@ -66,7 +66,7 @@ class CacheTest(LibraryTest):
         self.keys_max = len(self.stored) + KEYS_PER_CHANGE
 
     @timing.test(limit=0.15)  # a copy waits only 300 ms for another
-    def test_copies_restart_crash_and_join_under_load(self):
+    def test_no_key_is_lost_while_replicas_restart_crash_and_join_under_load(self):
         self.program = self.build("g++", "cache", "-std=c++17", *STRICT, "-pthread",
                                   f"{TOP}/tools/examples/library/cache.cpp", "-lmuster")
         self.agent, self.copies, self.stored = self.start_agent(), {}, {}

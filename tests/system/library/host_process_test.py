@@ -1,4 +1,4 @@
-"""The library leaves the process of a C program as it is, and never ends it."""
+"""The library neither changes the state of the process that embeds it nor terminates it."""
 
 import contextlib
 import os
@@ -62,7 +62,7 @@ def state(program):
             "directory": os.readlink(f"{path}/cwd")}
 
 
-class ProcessTest(LibraryTest):
+class HostProcessTest(LibraryTest):
     def setUp(self):
         super().setUp()
         self.program = self.build("gcc", "host", "-std=c99", "-Wall", "-Wextra", "-Werror",
@@ -190,7 +190,7 @@ class ProcessTest(LibraryTest):
         self.assertEqual((codes[0], codes[-1]), (muster.FAILED, muster.OK))
 
     @with_tolerance(TOLERANCE)
-    def test_it_survives_while_the_program_has_no_descriptor_left(self):
+    def test_the_member_survives_file_descriptor_exhaustion(self):
         agent, program = self.start_pair()
         self.plug_in()
         program.succeeds("limit-descriptors", 3)
@@ -233,7 +233,7 @@ class ProcessTest(LibraryTest):
         program.end()
 
     @with_tolerance(TOLERANCE)
-    def test_garbage_and_the_debug_log_reach_only_the_queue(self):
+    def test_malformed_packets_and_debug_logging_write_nothing_to_stdout_or_stderr(self):
         agent, host = self.start_agent(), self.add_host()
         # Without a key, garbage gets as far as protobuf, which has a log of its own.
         plain = self.rack.add()

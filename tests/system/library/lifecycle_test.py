@@ -1,4 +1,4 @@
-"""An embedded member from its start to its end, beside today's agents."""
+"""An embedded member joins, restarts, leaves and stops in a cluster of current agents."""
 
 import contextlib
 import json
@@ -26,7 +26,7 @@ def own_id(member):
     return next(each.id for each in member.members() if each.is_self)
 
 
-class LifeTest(LibraryTest):
+class LifecycleTest(LibraryTest):
     def check_stopped(self, member, why):
         self.assertIn(why, member.event("self.stopped").detail)
         self.assertEqual(member.events()[-1].type, "self.stopped")
@@ -40,7 +40,7 @@ class LifeTest(LibraryTest):
         member.close()
         member.end()
 
-    def test_zone_tags_status_and_queries(self):
+    def test_agents_see_the_zone_tags_and_status_of_a_member_and_can_query_it(self):
         first, _, member = self.start_cluster("zone=west", "tag=role=db")
         self.assertEqual(first.ask("GET", "/v1/members/n3")["tags"], {"role": "db", "zone": "west"})
         member.set_tags({"shard": "a=b"})
@@ -70,7 +70,7 @@ class LifeTest(LibraryTest):
         self.assertIn("no_handler: n3", said)
 
     @with_tolerance(TOLERANCE)
-    def test_a_crash_is_no_leave(self):
+    def test_a_crash_or_close_marks_the_member_failed_and_only_leave_marks_it_left(self):
         first, crashing = self.start_agent(), self.start_member()
         closing, leaving, watcher = (self.start_member() for _ in range(3))
         self.meet([first], [crashing, closing, leaving, watcher])
@@ -100,7 +100,7 @@ class LifeTest(LibraryTest):
         stays(lambda: statuses(first, "n3"), ["away"], seconds=TOLERANCE + 1)
         self.assertEqual(failures(first), [])
 
-    def test_without_a_data_folder_each_start_is_a_new_member(self):
+    def test_without_a_data_directory_each_start_is_a_new_member(self):
         first, _, old = self.start_cluster()
         old_id = own_id(old)
         old.kill()
@@ -109,7 +109,7 @@ class LifeTest(LibraryTest):
         until(lambda: statuses(first, "n3"), ["alive", "left"])
         self.assertIn("replaced", shown(first, "n3")[1][1])
 
-    def test_with_a_data_folder_it_restarts_as_itself(self):
+    def test_with_a_data_directory_a_restarted_member_keeps_its_id(self):
         first, host = self.start_agent(), self.add_host()
         folder = f"data-dir={host.data}"
         old = self.start_member(folder, host=host)
@@ -135,7 +135,7 @@ class LifeTest(LibraryTest):
         first.succeeds("send later --wait all")
         until(lambda: [each.name for each in new.events("user") if not each.is_retained], ["later"])
 
-    def test_without_join_it_is_ready_with_a_doubt_while_its_former_peer_is_off(self):
+    def test_without_seeds_a_member_is_ready_but_possibly_stale_while_its_peer_is_down(self):
         first, host = self.start_agent(), self.add_host()
         folder = f"data-dir={host.data}"
         old = self.start_member(folder, host=host)
@@ -185,7 +185,7 @@ class LifeTest(LibraryTest):
         self.check_stopped(member, "held by a live member")
         self.assertEqual(first.members(), ["n1 10.22.0.1"])
 
-    def test_it_joins_a_peer_that_starts_later_or_is_named_later(self):
+    def test_a_member_joins_a_seed_that_starts_later_or_is_passed_to_join(self):
         first, host, loner = self.add_host(), self.add_host(), self.add_host()
         member = self.python_on(host)
         member.open(*settings_of(host))

@@ -1,4 +1,4 @@
-"""Agents treat an embedded member as one of them. released_test.py repeats this with releases."""
+"""Agents treat an embedded member like any other. These cases also run with released versions."""
 
 import json
 import os
@@ -8,7 +8,6 @@ from tests.harness import timing
 from tests.harness.rack import read
 from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
-from tests.system.library.embedded import LibraryTest
 from tests.system.library.embedded import TOLERANCE
 from tests.system.library.embedded import error_of
 from tests.system.library.embedded import failures
@@ -24,7 +23,7 @@ def values(agent):
     return [each["payload"] for each in agent.ask("GET", "/v1/retained")["events"]]
 
 
-class BesideAgents:
+class InteroperabilityCases:
     """The embedded member is n3."""
 
     def said(self, agent, line, code=0, stdin=""):
@@ -39,7 +38,7 @@ class BesideAgents:
         self.assertEqual(member.event("user").name, "with-new-key")
 
     @with_tolerance(TOLERANCE)
-    def test_keys_rotate(self):
+    def test_keys_rotate_reaches_the_embedded_member(self):
         first, second, member = self.start_cluster()
         self.said(first, "keys rotate")
         new = read(f"{first.data}.keys")
@@ -71,7 +70,7 @@ class BesideAgents:
         self.assertEqual(failures(first), [])
 
     @with_tolerance(TOLERANCE)
-    def test_keys_replace_with_force_locks_a_thief_out(self):
+    def test_a_forced_key_replacement_excludes_a_member_that_has_only_the_old_key(self):
         first, thief, member = self.start_cluster()
         new = self.new_key()
         self.said(first, "keys replace -", code=3, stdin=new)
@@ -83,7 +82,7 @@ class BesideAgents:
         self.assertEqual(keys_of(thief), self.key.split())
 
     @timing.test(limit=0.25)  # doctor compares the clocks to within 500 ms
-    def test_doctor_and_why(self):
+    def test_doctor_and_why_include_the_embedded_member(self):
         first, second, member = self.start_cluster()
         checks = json.loads(self.said(first, "doctor -o json"))["checks"]
         results = {each["name"]: each for each in checks}
@@ -106,7 +105,7 @@ class BesideAgents:
             self.assertIn(fact, cause)
         self.assertIn(cause, self.said(first, "why n3"))
 
-    def test_owner(self):
+    def test_agents_and_embedded_members_choose_the_same_owner(self):
         first, second = self.start_agent(), self.start_agent("tag=role=db")
         member, other = self.start_member("tag=role=db"), self.start_member("tag=role=dbx")
         self.meet([first, second], [member, other])
@@ -131,7 +130,7 @@ class BesideAgents:
         self.assertEqual(self.said(second, "owner job -o name").split()[0], other.owner("job").name)
         self.assertIsNone(member.owner("job", tag="role=none"))
 
-    def test_events_and_retained_values_both_ways(self):
+    def test_events_and_retained_values_propagate_in_both_directions(self):
         first = self.start_agent()
         self.said(first, "send feature on --key early --retain")
         member = self.start_member()
@@ -152,7 +151,7 @@ class BesideAgents:
         member.send("file", key="large", retain=True)
         until(lambda: values(first), [])
 
-    def test_services_both_ways_and_feed(self):
+    def test_services_propagate_in_both_directions_and_reach_a_feed(self):
         first, second, member = self.start_cluster()
         second.ask("PUT", "/v1/services/web:80", {"tags": {"version": "2"}})
         self.assertEqual(member.event("service.up", "n2").name, "web")
@@ -179,7 +178,3 @@ class BesideAgents:
         until(servers, ["server 10.22.0.3:81;"])
         member.leave(agents.DEADLINE)
         until(servers, [])
-
-
-class TodayTest(BesideAgents, LibraryTest):
-    pass

@@ -1,4 +1,4 @@
-"""A member in a module of Debian's redis-server: a host that blocks, forks and unloads."""
+"""A member in a module of Debian's redis-server, which blocks, forks and unloads the module."""
 
 import os
 import shutil
@@ -23,7 +23,7 @@ def is_running(pid):
     return "\nState:\tZ" not in (read(f"/proc/{pid}/status") or "\nState:\tZ")
 
 
-class RedisTest(LibraryTest):
+class RedisModuleTest(LibraryTest):
     def setUp(self):
         super().setUp()
         self.agent, self.host = self.start_agent(), self.add_host()
@@ -50,14 +50,14 @@ class RedisTest(LibraryTest):
         self.meet([self.agent], [])
 
     @with_tolerance(TOLERANCE)
-    def test_a_host_that_blocks_stays_alive(self):
+    def test_the_member_stays_alive_while_redis_blocks(self):
         self.start_redis("first")
         self.load()
         self.ask("DEBUG", "SLEEP", str(2 * TOLERANCE))
         self.assertEqual(shown(self.agent, "n2"), [("alive", "")])
         self.assertEqual(failures(self.agent), [])
 
-    def test_a_child_that_saves_keeps_neither_port_nor_folder(self):
+    def test_a_bgsave_child_holds_neither_the_port_nor_the_data_directory(self):
         folder = f"data-dir={self.host.data}"
         self.start_redis("first")
         self.load(folder)
@@ -79,7 +79,7 @@ class RedisTest(LibraryTest):
         self.assertTrue(is_running(child))
 
     @with_tolerance(TOLERANCE)
-    def test_unload_and_load_again(self):
+    def test_the_module_can_be_unloaded_and_loaded_again(self):
         self.start_redis("first")
         for _ in range(3):
             self.load()

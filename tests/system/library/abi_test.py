@@ -1,4 +1,4 @@
-"""The shared object and its two headers."""
+"""The dependencies and exported symbols of the shared object, and its two headers."""
 
 import re
 
@@ -21,8 +21,8 @@ def functions():
     return sorted(re.findall(r"\b(muster_\w+)\(", header))
 
 
-class FilesTest(LibraryTest):
-    def test_it_needs_only_a_few_libraries(self):
+class AbiTest(LibraryTest):
+    def test_the_library_links_only_allowed_dependencies(self):
         dynamic = succeed("readelf", "--dynamic", self.library)
         needed = re.findall(r"\(NEEDED\).*\[(.*)\]", dynamic)
         self.assertIn("libuv.so.1", needed)
@@ -31,7 +31,7 @@ class FilesTest(LibraryTest):
         self.assertIn("NODELETE", dynamic)
         self.assertNotIn("undefined symbol", succeed("ldd", "-r", self.library))
 
-    def test_it_exports_only_the_functions_of_its_header(self):
+    def test_the_library_exports_only_the_functions_of_its_header(self):
         lines = succeed("nm", "--dynamic", "--extern-only", "--defined-only", self.library)
         names = [line.split()[-1] for line in lines.splitlines()]
         versions = {"MUSTER_0", "MUSTER_0.11"}  # only the GNU linkers add symbols for these
@@ -40,7 +40,7 @@ class FilesTest(LibraryTest):
         self.assertIn("muster_open@@MUSTER_0", names)
         self.assertIn("muster_owners@@MUSTER_0.11", names)
 
-    def test_both_wrappers_have_each_function(self):
+    def test_the_python_and_cpp_wrappers_cover_each_function(self):
         python, cpp = read(muster.__file__), read(f"{TOP}/src/embed/include/muster.hpp")
         self.assertEqual([name for name in functions() if f"().{name}" not in python], [])
         self.assertEqual([name for name in functions() if name not in cpp], ["muster_version"])
@@ -51,12 +51,12 @@ class FilesTest(LibraryTest):
                            "-fsyntax-only", "-", input="#include <muster.h>\n" * 2)
             self.assertEqual(said, "")
 
-    def test_the_cpp_header_asks_for_cpp17(self):
+    def test_the_cpp_header_requires_cpp17(self):
         with self.assertRaisesRegex(AssertionError, "muster.hpp needs C"):
             succeed("g++", "-xc++", "-std=c++14", HEADERS, "-E", "-o/dev/null", "-",
                     input="#include <muster.hpp>\n")
 
-    def test_the_macro_has_the_version(self):
+    def test_the_version_macro_matches_the_library(self):
         text = succeed("cpp", HEADERS, input="#include <muster.h>\nMUSTER_VERSION_NUMBER\n")
         parts = self.python_on(self.add_host()).version().split(".")
         self.assertEqual(int(text.split()[-1]), int("".join(each.zfill(3) for each in parts)))
