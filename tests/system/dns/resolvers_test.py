@@ -1,4 +1,4 @@
-"""The resolver of a host, with the setting of the manual, and what `muster doctor` says of it."""
+"""Host resolvers with the settings of the manual, and what `muster doctor` reports about them."""
 
 import collections
 
@@ -71,7 +71,7 @@ def start_without_and_with(client, name, path):
 
 
 class ResolversTest(RackTest):
-    def test_dnsmasq(self):
+    def test_lookups_through_dnsmasq_follow_the_service(self):
         site = Site(self.rack)
         client = site.client
         client.install("dnsmasq")
@@ -83,7 +83,7 @@ class ResolversTest(RackTest):
         client.start("dnsmasq")
         until(client.glibc, ips(site.servers[:1]))
 
-    def test_unbound(self):
+    def test_lookups_through_unbound_follow_the_service(self):
         site = Site(self.rack)
         client = site.client
         client.install("unbound")
@@ -99,7 +99,7 @@ class ResolversTest(RackTest):
         site.look_ups_follow_the_service(self)
         doctor_is_content(client)
 
-    def test_resolved(self):
+    def test_lookups_through_systemd_resolved_follow_the_service(self):
         site = Site(self.rack)
         client = site.client
         client.install("systemd-resolved")
@@ -113,7 +113,7 @@ class ResolversTest(RackTest):
         doctor_is_content(client)
 
     @timing.test(RESOLVER_STALL)  # resolved would change to the other server
-    def test_doctor_finds_the_trap_of_resolved(self):
+    def test_doctor_reports_a_global_dns_server_that_breaks_systemd_resolved(self):
         site = Site(self.rack)
         client, server = site.client, site.start_name_server()
         client.install("systemd-resolved")
@@ -125,7 +125,7 @@ class ResolversTest(RackTest):
         assert client.glibc() == []
         client.doctor_says("DNS=", server, "dnsmasq")
 
-    def test_a_host_without_a_resolver(self):
+    def test_the_dnsmasq_setup_that_doctor_suggests_works_on_a_host_without_a_resolver(self):
         site = Site(self.rack)
         client, server = site.client, site.start_name_server()
         client.write("/etc/resolv.conf", f"nameserver {server}\n")

@@ -1,4 +1,4 @@
-"""Near first, with HTTPS servers in containers in three zones."""
+"""`near` names and `feed --near` prefer the local zone. The servers are HTTPS containers."""
 
 import re
 import shlex

@@ -1,4 +1,4 @@
-"""nginx and HAProxy with the settings of the manual, and large answers."""
+"""nginx and HAProxy with the DNS settings of the manual, and large DNS responses."""
 
 import socket
 
@@ -62,7 +62,7 @@ class BalancersTest(RackTest):
         serve(second)
         all_use(second)
 
-    def test_120_instances(self):
+    def test_120_instances_are_truncated_over_plain_udp_and_complete_with_edns_or_tcp(self):
         """40 members, each with three ports, and with a long name as AWS gives it."""
         clients = [Client(self.rack), Client(self.rack)]
         for client in clients:
@@ -95,7 +95,7 @@ class BalancersTest(RackTest):
         until(lambda: servers_of_haproxy(client),
               sorted(f"{host.ip}:{port}" for host in servers for port in ports))
 
-        # glibc goes on over TCP, and musl does not. dnsmasq leaves no record in a cut answer.
+        # glibc retries over TCP, and musl does not. dnsmasq empties a truncated response.
         client.start_dnsmasq()
         until(client.glibc, ips(servers))
         assert client.musl() == []

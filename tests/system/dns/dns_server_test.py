@@ -1,4 +1,4 @@
-"""What dig sees while the cluster and the agent change."""
+"""The responses of the agent's DNS server, also during partitions, restarts and upgrades."""
 
 import os
 import re
@@ -24,7 +24,7 @@ from tests.harness.rack import with_tolerance
 MUSTER_PORT = ("udp dport 7946", "tcp dport 7946", "tcp sport 7946")
 FIRST_FORMAT_WITH_DNS = 3
 
-# Asks until a file exists. It never asks twice, and prints each result.
+# Sends queries until a file exists. It retries none, and prints each result.
 ASKER = f"""
 import os, socket, struct, sys, time
 query = struct.pack(">6H", 7, 0, 1, 0, 0, 0)
@@ -42,8 +42,8 @@ for _ in range({DEADLINE} * 1000):
 """
 
 
-class AgentTest(RackTest):
-    def test_the_first_steps_of_the_manual(self):
+class DnsServerTest(RackTest):
+    def test_the_first_dig_commands_of_the_manual_work(self):
         client = Client(self.rack)
         client.write(CONFIG, "")
         client.host.start()
@@ -55,7 +55,7 @@ class AgentTest(RackTest):
         until(lambda: client.dig(*addresses).text, f"{server.ip}\n")
         assert client.dig(*ports).text == "1 1 8080 n2.node.muster.internal.\n"
 
-    def test_the_names_of_consul(self):
+    def test_consul_style_names_resolve(self):
         client = Client(self.rack, manual(f"{CONFIG}, in place of Consul", "from-consul"))
         client.host.start()
         primary, replica = self.rack.start(2)[1:]
@@ -73,7 +73,7 @@ class AgentTest(RackTest):
         assert client.dig("db.service.muster.internal").status == "REFUSED"
 
     @with_tolerance(4)
-    def test_in_a_cut_the_answers_are_those_of_feed(self):
+    def test_during_a_partition_dns_and_feed_list_the_same_instances(self):
         client = Client(self.rack)
         client.host.start()
         servers = self.rack.start(3)[1:]
@@ -134,7 +134,7 @@ def install(program, client):
     os.replace(f"{client.host.program}.new", client.host.program)
 
 
-class ReleasesTest(ReleasedTest):
+class DnsServerWithReleasesTest(ReleasedTest):
     def test_each_release_with_dns_responds_beside_this_program_and_after_an_upgrade(self):
         clients = [Client(self.rack)]
         for version, commit in releases.COMMITS.items():
@@ -158,7 +158,7 @@ class ReleasesTest(ReleasedTest):
             assert os.path.samefile(f"/proc/{client.host.agent.pid}/exe", client.host.program)
         all_find_all()
 
-    def test_after_a_rollback_nobody_waits_for_an_answer(self):
+    def test_after_a_rollback_to_a_release_without_dns_the_port_is_closed(self):
         """The first release would keep a socket that it does not know, and never read it."""
         client = Client(self.rack)
         host = client.host
