@@ -3,14 +3,14 @@
 from tests.harness.rack import RemovedRackTest
 from tests.harness.rack import meet
 from tests.harness.rack import until
-from tests.system.balancers import judge
+from tests.system.balancers import checker
 from tests.system.balancers.edge import Edge
 from tests.system.balancers.scene import ip_of
 from tests.system.balancers.scene import place
 
 
 class AlertsTest(RemovedRackTest):
-    def test_a_lost_cluster_and_a_dead_service_of_another_one_fire(self):
+    def test_alerts_fire_for_a_lost_cluster_and_for_a_down_service_in_another_cluster(self):
         """One job scrapes an agent of each cluster. Prometheus runs in the cluster `east`."""
         edges, clusters = [Edge(self.rack)], {}
         place(edges[0].host, ["--cluster=east"])
@@ -29,12 +29,12 @@ class AlertsTest(RemovedRackTest):
         prometheus.set_up_alerts()
 
         def recorded():
-            data = judge.ask_prometheus(prometheus, "query?query=muster:instances_up>0") or {}
+            data = checker.ask_prometheus(prometheus, "query?query=muster:instances_up>0") or {}
             return len(data.get("result", []))
 
         def alerts(*states):
             return sorted((each["alertname"], each.get("cluster"), each.get("service"))
-                          for each in judge.alerts(prometheus, *states))
+                          for each in checker.alerts(prometheus, *states))
 
         until(recorded, 4)
         until(lambda: alerts("pending", "firing"), [])

@@ -237,7 +237,7 @@ class Planner:
 @dataclasses.dataclass
 class Plan:
     beginning: list  # the steps before the balancers start
-    rounds: list  # the balancers are judged after each of these lists of steps
+    rounds: list  # the balancers are checked after each of these lists of steps
     has_prometheus_feed: bool = True  # otherwise Prometheus asks the agent over HTTP
     has_traefik: bool = True
 

@@ -1,4 +1,4 @@
-"""Plays a plan on real hosts, and judges the balancers after each round."""
+"""Plays a plan on real hosts, and checks the balancers after each round."""
 
 import os
 import shutil
@@ -9,7 +9,7 @@ from pathlib import Path
 from tests.harness import agents
 from tests.harness import rack
 from tests.harness import timing
-from tests.system.balancers import judge
+from tests.system.balancers import checker
 from tests.system.balancers import plans
 from tests.system.balancers.model import Instance
 from tests.system.balancers.scene import Scene
@@ -218,7 +218,7 @@ class Player:
             step.apply(self)
             self.state.take(step)
 
-    def _judge(self):
+    def _check_balancers(self):
         """The promised time begins when the agents of the services have noticed all changes."""
         self._wait_for_checks(self.state.hosts)
         start = max(time.monotonic(), self.crash_noticed)
@@ -232,11 +232,11 @@ class Player:
         if faults := self.scene.faults(plans.PORTS):
             raise agents.Failure("\n".join([f"{seconds:.1f} s after the last step:", *faults]))
 
-    def _judge_prometheus(self, start):
+    def _check_prometheus(self, start):
         """Prometheus takes longer, so the balancers must also stay right until then."""
         for _ in range(2 * PROMETHEUS_FOLLOWS):
             is_due = time.monotonic() > start + PROMETHEUS_FOLLOWS
-            if not (fault := judge.fault_of_targets(self.scene.fed, self.state)) or is_due:
+            if not (fault := checker.fault_of_targets(self.scene.fed, self.state)) or is_due:
                 break
             time.sleep(0.5)
         assert not fault, f"{PROMETHEUS_FOLLOWS} s after the last step: {fault}"
@@ -252,9 +252,9 @@ class Player:
         for count, steps in enumerate(plan.rounds, 1):
             try:
                 self._take(steps)
-                start = self._judge()
+                start = self._check_balancers()
                 if count == len(plan.rounds):
-                    self._judge_prometheus(start)
+                    self._check_prometheus(start)
             except AssertionError as error:
                 lines = [" ".join(map(str, each)) for each in (plan.beginning, *plan.rounds)]
                 raise agents.Failure("\n".join([*lines[:count + 1], str(error)])) from error

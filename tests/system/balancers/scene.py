@@ -6,10 +6,10 @@ from pathlib import Path
 from tests.harness import agents
 from tests.harness import recipes
 from tests.harness import warning_lines
-from tests.system.balancers import judge
+from tests.system.balancers import checker
 from tests.system.balancers import packages
+from tests.system.balancers.checker import Balancer
 from tests.system.balancers.edge import Edge
-from tests.system.balancers.judge import Balancer
 from tests.system.balancers.model import Instance
 from tests.system.balancers.model import Model
 from tests.system.balancers.model import Source
@@ -117,4 +117,4 @@ class Scene:
         assert not found, "\n".join(["unexpected warnings:", *found])
 
     def wait_for_targets(self):
-        agents.wait_for(lambda: judge.fault_of_targets(self.fed, self.model))
+        agents.wait_for(lambda: checker.fault_of_targets(self.fed, self.model))

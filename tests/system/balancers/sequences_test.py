@@ -1,4 +1,4 @@
-"""Random sequences of what operators do."""
+"""Load balancers follow random and fixed sequences of operator actions and faults."""
 
 import os
 
@@ -28,19 +28,19 @@ def timed(plan):
     return test
 
 
-class SequencesTest(RemovedRackTest):
+class RandomSequencesTest(RemovedRackTest):
     """Has one test for each seed."""
 
 
 for seed in chosen_seeds():
-    setattr(SequencesTest, f"test_seed_{seed}", timed(plans.plan(seed)))
+    setattr(RandomSequencesTest, f"test_seed_{seed}", timed(plans.plan(seed)))
 
 
 def web_on(*hosts, method="api"):
     return [step("register", "web", host, ip_of(host), 8080, method, None) for host in hosts]
 
 
-class StoriesTest(RemovedRackTest):
+class FixedSequencesTest(RemovedRackTest):
     """Sequences that must be played each time, whatever the seeds choose."""
 
     test_maintenance_of_all_instances_and_its_end_while_the_feed_is_stopped = timed(plans.Plan(

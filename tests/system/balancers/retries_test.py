@@ -29,7 +29,7 @@ BURST = 10  # requests; the bursts of a host's four balancers together need fewe
 PORT_REUSE_DELAY = 1.1  # seconds; Linux reuses no port within 1 second
 
 
-class CrashTest(RemovedRackTest):
+class RetriesTest(RemovedRackTest):
     def start_scene(self, instances=2, prefer_conda=False, with_traefik=True):
         """The failure detection timeout is so long that only retries can save a request."""
         self.scene, self.sent = Scene(self.rack, prefer_conda), []
@@ -76,7 +76,8 @@ class CrashTest(RemovedRackTest):
         self.assertEqual([result for result in results if result[1] != 200], [])
 
     def assert_each_post_arrived_once(self):
-        self.assertCountEqual(self.record.read_text().splitlines(), self.sent)
+        with timing.never_retried():
+            self.assertCountEqual(self.record.read_text().splitlines(), self.sent)
 
     def assert_power_loss_fails_no_request(self):
         clients = [(each, self.connect(each)) for each in self.scene.balancers * CLIENTS]

@@ -1,4 +1,4 @@
-"""The largest lists, weights and names."""
+"""Load balancers with the largest instance lists, weights and names."""
 
 import itertools
 
@@ -27,7 +27,7 @@ def longest_name(host):
     raise AssertionError("the API accepts names of any length")
 
 
-class ExtremesTest(RemovedRackTest):
+class LimitsTest(RemovedRackTest):
     def setUp(self):
         super().setUp()
         self.scene = Scene(self.rack)
@@ -65,7 +65,7 @@ class ExtremesTest(RemovedRackTest):
         for each in instances:
             del self.scene.model.instances[each.address]
 
-    def test_1000_instances(self):
+    def test_balancers_and_prometheus_follow_1000_instances(self):
         hosts = self.spread([WEB] * 1000)
         self.kill_first()
         self.scene.wait_for_balancers()
@@ -78,14 +78,14 @@ class ExtremesTest(RemovedRackTest):
         self.scene.fed.set_up_discovery(by_feed=True, interval="10s")
         self.scene.wait_for_targets()
 
-    def test_200_services(self):
+    def test_balancers_follow_200_services(self):
         names = [f"service-{number}.team-{number % 7}" for number in range(200)]
         hosts = self.spread(names)
         self.scene.wait_for_balancers()
         self.remove(*hosts[0])
         self.scene.wait_for_balancers(names)
 
-    def test_the_longest_and_oddest_names(self):
+    def test_the_longest_and_most_unusual_names_do_not_break_a_balancer(self):
         length = longest_name(self.first)
         dotted = ".".join(["y" * 63] * 16)[:length - 1].rstrip(".").ljust(length, "z")
         names = [*ODD_NAMES, "x" * 63, "w" * length, dotted]
@@ -95,13 +95,13 @@ class ExtremesTest(RemovedRackTest):
         self.kill_first()
         self.scene.wait_for_balancers()
 
-    def test_a_name_in_upper_case_never_takes_over(self):
+    def test_a_service_in_upper_case_gets_no_requests_for_the_lower_case_name(self):
         self.scene.offer(self.start_host(), [("Web", WEB_PORT), ("api", 9000)])
         self.scene.wait_for_balancers()
         self.kill_first()
         self.scene.wait_for_balancers()
 
-    def test_the_highest_weight_beside_none(self):
+    def test_the_highest_weight_works_beside_an_instance_without_a_weight(self):
         _, (heavy,) = self.scene.offer(self.start_host(), [(WEB, WEB_PORT)], weight=256)
         heavy.weight = 256
         self.scene.wait_for_balancers()

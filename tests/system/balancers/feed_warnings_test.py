@@ -11,7 +11,7 @@ from tests.harness.rack import until
 ONE_FREE_SLOT = "server-template web 1-1 0.0.0.0:80 disabled"
 
 
-class FeedTest(RemovedRackTest):
+class FeedWarningsTest(RemovedRackTest):
     def setUp(self) -> None:
         super().setUp()
         self.host, = self.rack.start(1)

@@ -1,14 +1,14 @@
-"""The judge must be able to fail."""
+"""The checker that the other tests rely on must be able to fail."""
 
 from tests.harness.rack import RemovedRackTest
-from tests.system.balancers import judge
+from tests.system.balancers import checker
 from tests.system.balancers.model import WEB
 from tests.system.balancers.model import WEB_PORT
 from tests.system.balancers.scene import Scene
 
 
-class JudgeTest(RemovedRackTest):
-    def test_the_judge_notices_each_kind_of_fault(self):
+class CheckerTest(RemovedRackTest):
+    def test_the_checker_detects_wrong_shares_backends_and_targets(self):
         """The balancers are right, so each change of the model must be a fault of all of them."""
         scene = Scene(self.rack)
         instances = []
@@ -27,4 +27,4 @@ class JudgeTest(RemovedRackTest):
         assert faults_with("instead of") == len(scene.balancers) - 1  # A records have no weights
         instances[0].weight, instances[0].is_running = None, False
         assert faults_with(f"went to {instances[0].address}, but") == len(scene.balancers)
-        assert instances[0].address in judge.fault_of_targets(scene.fed, scene.model)
+        assert instances[0].address in checker.fault_of_targets(scene.fed, scene.model)
