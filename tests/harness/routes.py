@@ -51,10 +51,11 @@ def walk(host, subjects, bodies, values=("1", "?")):
 
 
 def open_stream(host, target, body="", method="GET"):
-    """Returns the status, and closes the connection at once."""
+    """Returns the status and the headers, and closes the connection immediately."""
     connection = agents.Connection(host.socket)
     try:
         connection.request(method, target, body)
-        return connection.getresponse().status
+        response = connection.getresponse()
+        return response.status, str(response.headers)
     finally:
         connection.close()

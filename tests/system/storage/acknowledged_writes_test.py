@@ -60,11 +60,14 @@ class AcknowledgedWritesTest(RackTest):
         assert writes - set(CHANGES) == set(re.split(r",\s+", OTHERS))
         for route, (_, _, where, shown) in CHANGES.items():
             method, target, body = request_of(route)
-            assert routes.open_stream(host, target, body, method) == 200, route
+            status, headers = routes.open_stream(host, target, body, method)
+            assert status == 200 and "only in memory" not in headers, (route, headers)
             host.kill()
             host.start()
             text = routes.ask(host, "GET", where)[2]
-            assert f'"{shown[1:]}"' not in text if shown[0] == "!" else shown in text, (route, text)
+            is_kept = f'"{shown[1:]}"' not in text if shown[0] == "!" else shown in text
+            with timing.never_retried():
+                assert is_kept, (route, text)
 
     def test_on_a_full_disk_each_change_warns_that_it_is_only_in_memory(self):
         host = self.rack.add()
