@@ -2,6 +2,8 @@
 
 import dataclasses
 
+_REST = "-quick,-burst,-scale"
+
 
 @dataclasses.dataclass(frozen=True)
 class Bazel:
@@ -13,7 +15,7 @@ class Bazel:
     @property
     def takes_patterns(self) -> bool:
         """Whether the user's target patterns replace its tests. A script suite always runs."""
-        return self.tags in ("", "quick", "-quick", "unit", "e2e", "sweeps", "bench")
+        return self.tags in ("", "quick", _REST, "unit", "e2e", "sweeps", "bench")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,7 +46,11 @@ def _unit_tests(directories: str) -> str:
 _SANITIZED = ("//tests/fuzz/... //tests/scenario/... //tests/sim:short_swarm_test "
               "//tests/store:malformed_input_test "
               + _unit_tests("agent api base cli dns embed member runtime store wire"))
-_CLANG, _THREADS = (f"test --build_tests_only --config={name}" for name in ("clang", "threads"))
+_CLANG, _THREADS, _RELEASE = (f"test --build_tests_only --config={name}"
+                              for name in ("clang", "threads", "release"))
+# Services, events, reloads, restarts and shutdowns.
+_SANITIZED_FEATURES = " ".join(f"//tests/system:{name}"
+                               for name in "basics agent config events services".split())
 
 # Each of these stages runs the tests that have its name as a tag.
 _TAGGED = {
@@ -81,11 +87,14 @@ STAGES = {
                    Bazel(targets="//:muster", command="build"), "build"),
     "bench": Stage("the benchmarks build, and their short forms run",
                    Bazel("bench", "//bench/...", "test")),
-    "rest": Stage("'bazel test //...', without the stage quick", Bazel("-quick", command="test")),
+    "rest": Stage("'bazel test //...', without the stages quick, burst and scale",
+                  Bazel(_REST, command="test")),
     "threads": Stage("real agents, the runtime and the library under the thread sanitizer", Bazel(
         targets="//tests/system:basics //tests/unit/embed //tests/unit/runtime", command=_THREADS)),
     "checked": Stage("tests and fuzzer inputs under the address and undefined-behaviour sanitizers",
                      Bazel(targets=_SANITIZED, command=_CLANG)),
+    "sanitized": Stage("real agents under the same sanitizers (needs root)",
+                       Bazel(targets=_SANITIZED_FEATURES, command=_CLANG)),
     "layers": Stage("each included header belongs to a declared dependency",
                     Bazel(targets="//src/...", command="build --config=layers")),
     "manual": Stage("each command of the manual runs as written, on clean hosts (needs root)",
@@ -105,6 +114,11 @@ STAGES = {
         targets=f"//tests/store/... {_unit_tests('agent member store')}", command=_THREADS)),
     "long-checked": Stage("further tests under the other sanitizers", Bazel(
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
+    # The programs that load libmuster are not built with the sanitizers' runtime.
+    "long-sanitized": Stage("the system tests under these sanitizers (needs root)", Bazel(
+        "system,-library", "//tests/system:all", _CLANG)),
+    "packaged": Stage("the system tests with the release build (needs root)",
+                      Bazel("system", "//tests/system:all", _RELEASE)),
     "long-stacks": Stage("all application stacks under muster run (needs root)",
                          Bazel(targets="//tests/system:deploy_long"), "stacks"),
     "long-clients": Stage("the tests of the released JavaScript packages, with this agent "
@@ -124,9 +138,9 @@ STAGES = {
 # `build` and `quick` run before the other stages install their packages, so that CI notices a
 # package that a new user would lack.
 GROUPS = {
-    "all": "lint build quick rest layers threads checked manual package supervisors bazel "
-           "modules editor",
-    "release": "long-sweeps long-threads long-checked long-stacks long-clients conda power-cuts "
-               "files artifacts",
+    "all": "lint build quick rest layers threads checked sanitized manual package supervisors "
+           "bazel editor",
+    "release": "long-sweeps long-threads long-checked long-sanitized packaged long-stacks "
+               "long-clients conda power-cuts burst scale files modules artifacts",
     "tidy": "lint clang-tidy editor",
 }

@@ -146,7 +146,7 @@ class Summary(unittest.TestCase):
 class Table(unittest.TestCase):
     def test_each_stage_belongs_to_a_tier(self):
         tiers = f"{stages.GROUPS['all']} {stages.GROUPS['release']}".split()
-        self.assertLessEqual({"quick", "rest"}, set(tiers))  # together, they have every tag
+        self.assertLessEqual({"quick", "rest", "burst", "scale"}, set(tiers))  # they have every tag
         self.assertEqual([name for name, stage in stages.STAGES.items()
                           if name not in tiers and not getattr(stage.work, "tags", "")], [])
 

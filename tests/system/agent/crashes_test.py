@@ -10,6 +10,8 @@ import signal
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.harness import timing
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -44,6 +46,7 @@ def open_files(pid):
     return paths
 
 
+@pytest.mark.unsanitized("the sanitizer handles crashes itself")
 class CrashTest(RackTest):
     """A report has a time limit, so the tests that read one are timing tests."""
 

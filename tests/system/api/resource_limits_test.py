@@ -4,6 +4,8 @@ import json
 import re
 import socket
 
+import pytest
+
 from tests.harness import routes
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -18,6 +20,7 @@ TOO_MUCH = {
 }
 
 
+@pytest.mark.unsanitized("limits and measures memory")
 class ResourceLimitsTest(RackTest):
     @with_tolerance()
     def test_each_route_rejects_an_oversized_request_and_names_the_limit(self):

@@ -5,6 +5,8 @@ import os
 import subprocess
 import sys
 
+import pytest
+
 from tests.harness import agents
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -138,6 +140,7 @@ def expect_refusal(host, command, words):
         command, words, run.returncode, run.stderr[:1000])
 
 
+@pytest.mark.unsanitized("limits memory")
 class InputLimitsTest(RackTest):
     def test_each_limit_in_the_manual_is_enforced_and_named_in_the_error(self):
         table = rows_of_the_config_file() | rows_of_other_files()

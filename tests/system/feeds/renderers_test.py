@@ -4,6 +4,8 @@ import json
 import os
 from pathlib import Path
 
+import pytest
+
 from tests.harness import timing
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -91,6 +93,7 @@ class RendererTest(RackTest):
         until(lambda: "not starting the command" in self.host.log())
         self.assertEqual(read(starts), "\n")
 
+    @pytest.mark.unsanitized("limits memory")
     def test_a_file_of_60_mb_is_updated_within_256_mib_of_memory(self):
         self.host.before = ["prlimit", f"--as={256 << 20}"]
         template = self.folder / "large.template"
@@ -110,6 +113,7 @@ class RendererTest(RackTest):
         for path in self.file, template, *self.folder.glob(".list*"):
             path.unlink()
 
+    @pytest.mark.unsanitized("limits memory")
     def test_a_feed_without_enough_memory_keeps_the_old_file_and_recovers(self):
         self.host.before = ["prlimit", f"--as={100 << 20}"]
         template = self.folder / "large.template"
