@@ -1,11 +1,12 @@
-// What agents ask each other for `muster why` and `muster doctor`, and what they answer. A text
-// that is accepted must come back as it was.
+// What agents ask each other for `muster why`, `muster doctor` and `muster status --all`, and what
+// they answer. A text that is accepted must come back as it was.
 
 #include <string>
 #include <string_view>
 
 #include "src/base/check.h"
 #include "src/member/queries/inquiry_messages.h"
+#include "src/member/queries/query_texts.h"
 #include "tests/fuzz/fuzz_target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -28,6 +29,12 @@ int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       MUSTER_CHECK(twice && twice->size() == 1);
       MUSTER_CHECK(member::EvidenceText(*twice, subject, now) == again);
     }
+  }
+  if (const auto summary = member::DecodeSummary(text)) {
+    const std::string again = member::EncodeSummary(*summary);
+    const auto twice = member::DecodeSummary(again);
+    MUSTER_CHECK(twice && twice->uptime == summary->uptime);
+    MUSTER_CHECK(twice->not_ready == summary->not_ready && member::EncodeSummary(*twice) == again);
   }
   return 0;
 }

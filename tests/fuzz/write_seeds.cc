@@ -7,15 +7,19 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "proto/presence.pb.h"
+#include "src/base/check.h"
+#include "src/member/queries/query_texts.h"
 #include "src/member/services/service_set.h"
 #include "src/store/datastore/presence_store.h"
 #include "src/store/journal/journal_tables.h"
+#include "src/store/journal/pending_file.h"
 #include "src/wire/codec.h"
 #include "tests/unit/store/sample_records.h"
 #include "tests/unit/wire/sample_messages.h"
@@ -135,7 +139,25 @@ void WritePostgresqlRows(const std::filesystem::path& folder) {
   Write(folder, "removed", "\x01\x01\x01");
 }
 
-void WriteJournalRows(const std::filesystem::path& folder) {
+// The file `batch` has the body of one batch, and `file` has two batches with their headers.
+void WritePendingFiles(const std::filesystem::path& folder, const store::JournalBatch& batch,
+                       const store::JournalTime& now) {
+  constexpr size_t kBatchHeaderBytes = 16;
+  constexpr store::PendingFile::Link kLink = {.previous = 7, .delayed = 8};
+  std::filesystem::create_directories(folder);
+  const store::PendingFile file(folder);
+  const std::filesystem::path path = folder / "events.db-pending";
+  MUSTER_CHECK(file.Replace(batch, kLink, now).ok());
+  std::ifstream written(path, std::ios::binary);
+  const std::string bytes(std::istreambuf_iterator<char>(written), {});
+  Write(folder, "batch", bytes.substr(kBatchHeaderBytes));
+  store::JournalBatch next = {{batch.entries.back()}, {}, {}, {}, {}};
+  next.entries[0].place = next.entries[0].place.Next();
+  MUSTER_CHECK(file.Append(next, kLink, now, SIZE_MAX).ok());
+  std::filesystem::rename(path, folder / "file");
+}
+
+void WriteJournalRows(const std::filesystem::path& folder, const std::filesystem::path& pending) {
   const store::JournalTime now = {1'700'000'000'000'000, TimePoint::FromMicros(5'000'000)};
   store::JournalClock clock;
   clock.Begin(now);
@@ -153,6 +175,8 @@ void WriteJournalRows(const std::filesystem::path& folder) {
   entry.sender_name = "web-1";
   entry.event = event;
   Write(folder, "entry", store::Encode(entry, clock));
+  store::JournalBatch batch;
+  batch.entries.emplace_back(entry).place = {3, 17};
   entry.kind = store::JournalEntry::Kind::kGap;
   entry.event = nullptr;
   entry.first = {2, 1};
@@ -160,6 +184,9 @@ void WriteJournalRows(const std::filesystem::path& folder) {
   Write(folder, "gap", store::Encode(entry, clock));
   Write(folder, "retained", store::Encode(*event, clock));
   Write(folder, "life_sign", clock.LifeSign(now));
+  batch.entries.emplace_back(entry).place = {3, 18};
+  batch.senders = {{event->sender, event->sequence, event->sent_at}};
+  WritePendingFiles(pending, batch, now);
 }
 
 void WriteServiceSets(const std::filesystem::path& folder) {
@@ -187,7 +214,10 @@ int main(int argc, char** argv) {
   muster::wire::WritePresence(corpus / "decode_presence");
   muster::wire::WriteRedisRows(corpus / "redis_replies");
   muster::wire::WritePostgresqlRows(corpus / "postgresql_rows");
-  muster::wire::WriteJournalRows(corpus / "journal_rows");
+  muster::wire::WriteJournalRows(corpus / "journal_rows", corpus / "pending_file");
   muster::wire::WriteServiceSets(corpus / "service_set");
+  muster::wire::Write(corpus / "inquiry_messages", "summary",
+                      muster::member::EncodeSummary(
+                          {muster::Duration::Seconds(90), "joining", 1, 3, 2, 1, 70'000, 80'000}));
   return 0;
 }
