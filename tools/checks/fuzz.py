@@ -7,6 +7,8 @@ import subprocess
 import sys
 import tempfile
 
+from tests.harness import junit
+
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SOURCES = os.path.join(TOP, "tests", "fuzz")
 SUFFIX = "_fuzz.cc"
@@ -101,16 +103,15 @@ def main(arguments):
     programs = build(names)
     folder = tempfile.mkdtemp(prefix="muster-fuzz-")
     print(f"findings, new inputs and logs: {folder}", flush=True)
-    failed = 0
+    cases = []
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
-        runs = [pool.submit(run, os.path.join(programs, f"{name}_fuzz"), name, seconds,
-                            os.path.join(folder, name)) for name in names]
+        runs = {pool.submit(run, os.path.join(programs, f"{name}_fuzz"), name, seconds,
+                            os.path.join(folder, name)): name for name in names}
         for each in concurrent.futures.as_completed(runs):
             line, passed = each.result()
             print(line, flush=True)
-            failed += not passed
-    print(f"{len(names) - failed} passed, {failed} failed")
-    return 1 if failed else 0
+            cases.append((runs[each], "" if passed else line))
+    return junit.report(cases)
 
 
 if __name__ == "__main__":

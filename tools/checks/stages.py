@@ -119,6 +119,7 @@ STAGES = {
         "system,-library", "//tests/system:all", _CLANG)),
     "packaged": Stage("the system tests with the release build (needs root)",
                       Bazel("system", "//tests/system:all", _RELEASE)),
+    "fuzz": Stage("libFuzzer runs each fuzz target for a minute", Script("tools/fuzz", False)),
     "long-stacks": Stage("all application stacks under muster run (needs root)",
                          Bazel(targets="//tests/system:deploy_long"), "stacks"),
     "long-clients": Stage("the tests of the released JavaScript packages, with this agent "
@@ -141,6 +142,6 @@ GROUPS = {
     "all": "lint build quick rest layers threads checked sanitized manual package supervisors "
            "bazel editor",
     "release": "long-sweeps long-threads long-checked long-sanitized packaged long-stacks "
-               "long-clients conda power-cuts burst scale files modules artifacts",
+               "long-clients conda power-cuts burst scale fuzz files modules artifacts",
     "tidy": "lint clang-tidy editor",
 }
