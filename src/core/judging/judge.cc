@@ -1,6 +1,7 @@
 #include "src/core/judging/judge.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "src/base/check.h"
@@ -180,6 +181,11 @@ void Judge::Witness(const Flight& flight) {
   const TimePoint began = SilenceBegan(flight);
   const TimePoint window_end = began + std::min(tolerance * 2, tolerance + kWitnessLag);
   Suspicion* open = suspicions_.Find(flight.target);
+  // Only the accuser probes continuously. The member may have been responsive until this probe.
+  if (open != nullptr && !open->accuser && open->began < began &&
+      std::exchange(open->has_responded, false)) {
+    BeginSilenceAnew(*open, began);
+  }
   if (open == nullptr) {
     open = &suspicions_.Open(turn_.now, flight.target, false, began, window_end);
     open->tolerance = tolerance;
@@ -320,6 +326,7 @@ void Judge::OnAnswer(const HostId& id) {
   // The suspicion was announced, so only a higher incarnation ends it. Every probe carries the
   // claim, so the answer brings the refutation.
   BeginSilenceAnew(*suspicion, turn_.now);
+  suspicion->has_responded = true;
 }
 
 void Judge::OnRefusal(const Flight& flight) {

@@ -35,6 +35,8 @@ struct Suspicion {
   int repeats = 0;           // repeated probes of the accuser
   bool looking = false;      // a last look is under way
   bool path_proven = false;  // the subject's host refused a connection: it is up, the agent is not
+  // The subject has responded without refuting, and no probe of ours has failed since.
+  bool has_responded = false;
   // What has accepted connections at the subject's address. The highest value counts.
   enum class Listener : uint8_t { kNone, kSilent, kForeign };
   Listener listener = Listener::kNone;

@@ -350,6 +350,14 @@ TEST_F(JudgeOfStrangersTest, AWitnessJudgesSooner) {
   ExpectVerdictAfter(tolerance_);
 }
 
+TEST_F(JudgeOfStrangersTest, AfterAResponseAWitnessCountsFromItsNextFailedProbe) {
+  HearSuspicion();
+  h_.judge.OnAnswer(IdOf(subject_));
+  h_.Run(Duration::Seconds(1));
+  h_.judge.Witness(h_.Unanswered(subject_));
+  ExpectVerdictAfter(tolerance_);
+}
+
 TEST_F(JudgeOfStrangersTest, AVoteThatEndsAfterTheVerdictOpensNoSuspicion) {
   const Flight vote = h_.Unanswered(subject_);
   h_.Merge(Short(subject_, kFirst, State::kFailed));
