@@ -110,7 +110,7 @@ class BlockedLinksTest : public ::testing::TestWithParam<int> {
     return config;
   }
 
-  const std::string kValue = "the only copy of this value";
+  static constexpr char kValue[] = "the only copy of this value";
   int hosts_ = 0;
 };
 
