@@ -6,6 +6,7 @@ import subprocess
 
 from tests.harness import programs
 from tests.harness.machine import PYTHON
+from tests.harness.machine import children
 from tests.harness.machine import write
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
@@ -57,7 +58,9 @@ def serve(host, port):
 
 
 def run(host, *flags):
-    host.spawn(*host.command("run", "--every=200ms", *flags, "--", "sleep", "600"))
+    """Waits for the start, because `muster run` rejects a port that is already in use."""
+    runner = host.spawn(*host.command("run", "--every=200ms", *flags, "--", "sleep", "600"))
+    until(lambda: bool(children(runner.pid)))
 
 
 def records(host, name):
