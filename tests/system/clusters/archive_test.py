@@ -5,6 +5,8 @@ import os
 import re
 import shutil
 
+import pytest
+
 from tests.harness.rack import ReleasedTest
 from tests.harness.rack import stays
 from tests.harness.rack import until
@@ -42,6 +44,7 @@ class ArchiveTest(ClusterTest):
         host.succeeds(remedy)
         until(lambda: values(prod).get("staging"), "staging")
 
+    @pytest.mark.unsanitized("preloads libfaketime")
     def test_a_long_downtime_archives_no_value(self):
         [host] = self.form("busy", 1)
         start_after(host, 8)
@@ -81,6 +84,7 @@ class ArchiveTest(ClusterTest):
 
 
 class ReleasedArchiveTest(ClusterTest, ReleasedTest):
+    @pytest.mark.unsanitized("preloads libfaketime")
     def test_an_archive_from_a_long_downtime_can_be_restored(self):
         """It takes a minute, because 0.12.0 waits that long before it archives the values."""
         [host] = self.form("busy", 1, self.level_5_release)

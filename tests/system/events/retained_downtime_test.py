@@ -3,6 +3,8 @@
 import glob
 import re
 
+import pytest
+
 from tests.harness.rack import Host
 from tests.harness.rack import RackTest
 from tests.harness.rack import ReleasedTest
@@ -10,6 +12,8 @@ from tests.harness.rack import meet
 from tests.harness.rack import save
 from tests.harness.rack import stays
 from tests.harness.rack import until
+
+pytestmark = pytest.mark.unsanitized("preloads libfaketime")
 
 WARNING = "removed keys may return"
 LARGE = "x" * 100_000
