@@ -13,6 +13,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/runtime/programs/process_groups.h"
 
 namespace muster::cli {
@@ -61,9 +62,23 @@ bool DescendsFromInit(pid_t process) {
   return process == 1;
 }
 
+// Whether an ancestor of the process has a second child, which can keep that ancestor running.
+bool RunsBesideOtherJobs(pid_t process) {
+  for (pid_t parent; (parent = runtime::ParentOf(process)) > 0; process = parent) {
+    std::ifstream children(absl::StrCat("/proc/", parent, "/task/", parent, "/children"));
+    for (pid_t child = 0; children >> child;) {
+      if (child != process) return true;
+    }
+  }
+  return false;
+}
+
 // Process 1 of a container can be a script that waits for the agent. It does not wait for a command
 // that entered the container from outside, as with `docker exec`.
 bool MayEndContainer(pid_t agent) {
+  // A script inside the container may rely on the exit in its next step.
+  const bool is_in_script = getppid() != 0;
+  if (is_in_script && RunsBesideOtherJobs(agent)) return false;
   std::string init;
   std::ifstream("/proc/1/comm") >> init;
   const bool outlives_children =

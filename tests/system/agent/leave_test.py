@@ -76,6 +76,13 @@ class LeaveTest(RackTest):
             self.assertEqual(host.spawn(*enter, *host.command("leave")).wait(DEADLINE), 0)
             self.assertEqual(container.wait(DEADLINE), 0)
 
+    def test_a_script_in_a_container_that_keeps_running_continues_after_the_agent_exits(self):
+        host = self.rack.add()
+        pid_file = f"{self.rack.folder}/pid"
+        _, enter = self.start_container(host, f"echo $! >{pid_file}; sleep 999; exit")
+        script = f"{shlex.join(host.command('leave'))} && ! readlink /proc/$(cat {pid_file})/exe"
+        self.assertEqual(host.spawn(*enter, "sh", "-c", script).wait(DEADLINE), 0)
+
     def test_an_agent_can_start_right_after_a_leave_in_a_container(self):
         # A datastore that does not respond delays the exit.
         host = self.rack.add("--datastore=redis://127.0.0.1")
