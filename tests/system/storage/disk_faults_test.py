@@ -33,6 +33,12 @@ def after_a_power_cut(host: Host) -> dict[str, bytes]:
     return {}
 
 
+def fill_disk(host: Host) -> None:
+    sh(f"sync -f {host.data}; cd {host.data}\n"
+       "for size in 1M 1k; do dd if=/dev/zero of=filler$size bs=$size 2>/dev/null || sync -f ."
+       "; done")
+
+
 def read_events(host: Host, cursor: str, flags: str = "", payloads: tuple[str, ...] = ()) -> None:
     """Runs a reader until its cursor exists and it has printed these payloads."""
     reader = host.spawn(*host.command(f"events --cursor {cursor} {flags} -o jsonl"))
@@ -105,9 +111,8 @@ class DiskFaultsTest(RackTest):
         host.kill()
         sender.succeeds("send row missed")
         # A power cut also loses the index of the write-ahead log.
-        sh(f"rm {host.data}/*-shm; sync -f {host.data}; cd {host.data}\n"
-           "for size in 1M 1k; do dd if=/dev/zero of=filler$size bs=$size 2>/dev/null || sync -f ."
-           "; done")
+        sh(f"rm {host.data}/*-shm")
+        fill_disk(host)
         host.start()
         file = f"{host.data}.events"
         host.spawn("sh", "-c", f'exec "$@" >{file}', "-",
@@ -122,6 +127,35 @@ class DiskFaultsTest(RackTest):
         sender.succeeds("send row later")
         until(seen, ["stored", "missed", "later"])
         until(lambda: host.get("/v1/status")["data_folder"]["error"], None)
+
+    def test_a_host_that_joins_with_a_full_disk_expects_its_peer_after_a_crash(self) -> None:
+        peer, host = self.rack.add(), self.add_with_disk()
+        host.flags = ["--datastore=none"]  # without `join`, only the disk leads to the peer
+        peer.start()
+        host.start()
+        fill_disk(host)
+        host.succeeds(f"join {peer.ip}")
+        until(lambda: f"peer {peer.ip}".encode() in after_a_power_cut(host).get("identity", b""))
+        host.says("status", 0, "No space left")
+        host.power_off()
+        host.start()
+        self.assertTrue(host.get("/v1/members").get("warning"))
+        host.drop()
+        meet([peer, host])
+
+    def test_a_full_disk_does_not_get_a_new_cluster_name_without_the_old_one(self) -> None:
+        peer, host = self.rack.add("--cluster=new"), self.add_with_disk()
+        host.flags = ["--datastore=none"]
+        peer.start()
+        host.start()
+        host.kill()
+        fill_disk(host)
+        host.flags += ["--cluster=new", f"--join={peer.ip}"]
+        host.start()
+        meet([peer, host])
+        host.stop()
+        self.assertFalse(Path(f"{host.data}/cluster.json").exists())
+        self.assertIn("\ncluster default\n", read(f"{host.data}/identity"))
 
     def test_no_thread_waits_for_a_frozen_disk_in_a_page_fault(self) -> None:
         host = self.add_with_disk()

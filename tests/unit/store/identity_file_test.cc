@@ -195,7 +195,6 @@ TEST_F(IdentityFileTest, SaveKeepsThePreviousVersion) {
   IdentityFile file(folder_);
   ASSERT_TRUE(file.Load().ok());
   ASSERT_TRUE(file.Save(Sample(1, 0)).ok());
-  EXPECT_FALSE(std::filesystem::exists(Path(".bak")));
   ASSERT_TRUE(file.Save(Sample(2, 3)).ok());
   EXPECT_EQ(Read(Path()), EncodeIdentity(Sample(2, 3)));
   EXPECT_EQ(Read(Path(".bak")), EncodeIdentity(Sample(1, 0)));
@@ -203,6 +202,15 @@ TEST_F(IdentityFileTest, SaveKeepsThePreviousVersion) {
   struct stat info {};
   ASSERT_EQ(stat(Path().c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600u);
+}
+
+TEST_F(IdentityFileTest, TheReservedBackupIsNoPreviousVersion) {
+  ASSERT_TRUE(IdentityFile(folder_).Save(Sample(1, 0)).ok());
+  ASSERT_TRUE(std::filesystem::exists(Path(".bak")));
+  std::filesystem::remove(Path());
+  const auto loaded = Load();
+  ASSERT_TRUE(loaded.ok()) << loaded.status();
+  EXPECT_TRUE(loaded->record.key == nullptr);
 }
 
 TEST_F(IdentityFileTest, DamagedVersionGivesWayToThePreviousOne) {
