@@ -109,7 +109,7 @@ class Machine:
             self._diary.note(f"{self} exits with {code}")
             wrong = judge_exit(self.facts, code, is_wanted, last_words)
             self.facts.become(State.DOWN)
-            self.facts.mark(Mark.EXIT)
+            self.facts.note_exit(is_graceful=code == 0)
         else:
             wrong = "" if is_wanted else judge_other_exit(self.facts, name, code, last_words)
         if wrong:

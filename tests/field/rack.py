@@ -159,7 +159,8 @@ class Rack:
                 shutil.copytree(copy, host.data) if copy else host.data.mkdir(0o700)
             self.product.give_key(host)
         if not copy:
-            host.facts.member_id, host.facts.has_joined = "", False
+            host.facts.member_id = ""
+            host.facts.become_new()
 
     def _keep_truth(self) -> None:
         while True:

@@ -39,6 +39,7 @@ class Mark(enum.Enum):
     POWER_CUT = enum.auto()   # the disk has lost what was not synced
     BAD_DISK = enum.auto()    # it is full, read-only or frozen
     FULL_DISK = enum.auto()
+    NO_WRITES = enum.auto()   # the disk is read-only or frozen; marked at least every 2 s
     SLOW_SYNCS = enum.auto()  # each fsync takes 450 ms, which the manual allows
     DELAYED = enum.auto()     # during slow fsyncs, the machine has stalled for a moment
     NEW_FOLDER = enum.auto()  # the data folder was emptied or restored
@@ -58,6 +59,7 @@ class Facts:
         self.member_id = ""         # as its agent has said
         self.is_plugged = False
         self.has_joined = False     # it has met the cluster since it was new or locked out
+        self.first_join = NEVER     # when its data directory should have got its first peers
         self.joined_at = LONG_AGO   # the last time that it lacked that, the key or its cable
         self.has_key = True         # False: others have replaced the key, and it has not yet
         self.is_member = True       # False: it is dead for good, or a clone that is refused
@@ -114,6 +116,23 @@ class Facts:
     def may_have_lost(self, began: float, confirmed: float) -> bool:
         """Whether a power cut may have taken what was written between these times."""
         return self.had(Mark.POWER_CUT, since=began, until=confirmed + POWER_CUT)
+
+    def join(self) -> None:
+        self.has_joined, self.first_join = True, min(self.first_join, self._clock())
+
+    def become_new(self) -> None:
+        self.has_joined, self.first_join = False, NEVER
+
+    def note_exit(self, is_graceful: bool) -> None:
+        """A host that had no chance to save its first peers starts again as a new host."""
+        self.mark(Mark.EXIT)
+        writable_since = self.first_join
+        for time in self.times(Mark.NO_WRITES):
+            if abs(time - writable_since) <= POWER_CUT:
+                writable_since = max(writable_since, time)
+        is_flushed = is_graceful and writable_since == self.first_join
+        if 0 <= self._clock() - writable_since < POWER_CUT and not is_flushed:
+            self.become_new()
 
 
 class _Link:

@@ -56,8 +56,9 @@ class Views:
         self._kept_out |= {key for key, row in rows.items() if row.reason in SICK}
         self._seen_at[host] = self._truth.now()
         host.member_id = own_id
-        host.has_joined = host.has_joined or any(
-            other.has_joined and self.status(host, other) in UP for other in self._truth.hosts())
+        if not host.has_joined and any(other.has_joined and self.status(host, other) in UP
+                                       for other in self._truth.hosts()):
+            host.join()
 
     def rows(self, host: Facts) -> Rows:
         """Empty if the present agent of the host has not answered yet."""

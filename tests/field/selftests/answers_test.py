@@ -3,6 +3,7 @@
 from answer_rules import MEMBERS, VALUES, AnswerJudge, Reading
 from ledger import VALUE, Ledger, Sent
 from made_up import ClusterTest
+from truth import Mark
 
 
 class AnswersTest(ClusterTest):
@@ -23,6 +24,25 @@ class AnswersTest(ClusterTest):
         self.read({}, warned=frozenset([MEMBERS]))
         self.assert_broken()
         self.read({})
+        self.assert_broken("unwarned")
+
+    def crash_after_a_join(self, seconds, *marks):
+        self.a.become_new()
+        for _ in range(seconds):
+            self.live(1)
+            for mark in marks:
+                self.a.mark(mark)
+        self.stop(self.a)
+        self.start(self.a)
+        self.answers.read(self.a, Reading(self.time, {}, {}))
+
+    def test_a_host_that_could_not_save_its_first_peers_needs_no_warning(self):
+        self.crash_after_a_join(1)
+        self.crash_after_a_join(10, Mark.BAD_DISK, Mark.NO_WRITES)
+        self.assert_broken()
+
+    def test_a_full_disk_does_not_excuse_a_short_list_after_a_crash(self):
+        self.crash_after_a_join(4, Mark.BAD_DISK, Mark.FULL_DISK)
         self.assert_broken("unwarned")
 
     def test_a_value_that_stays_away_needs_a_finding(self):

@@ -39,7 +39,7 @@ class ClusterTest(unittest.TestCase):
 
     def stop(self, host: Facts) -> None:
         host.become(State.DOWN)
-        host.mark(Mark.EXIT)
+        host.note_exit(is_graceful=False)
 
     def cut_off(self, host: Facts, seconds: int) -> None:
         host.is_plugged = False

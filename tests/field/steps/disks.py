@@ -16,7 +16,7 @@ from truth import Mark
 _BACKUP = ("identity", "members.jsonl", "services.json", "extended.json", "keys")
 
 
-def _keep_bad(scene: Scene, each_second: Callable[[], None] = lambda: None) -> None:
+def _keep_bad(scene: Scene, each_second: Callable[[], None]) -> None:
     for _ in range(scene.step.len):
         scene.host.facts.mark(Mark.BAD_DISK)
         each_second()
@@ -48,7 +48,7 @@ def readonly(scene: Scene) -> None:
     host.facts.mark(Mark.BAD_DISK)
     host.disk.abort()
     host.facts.mark(Mark.POWER_CUT)
-    _keep_bad(scene)
+    _keep_bad(scene, lambda: host.facts.mark(Mark.NO_WRITES))
     host.shut_down()
     time.sleep(3)
     host.power_on()
@@ -59,7 +59,7 @@ def readonly(scene: Scene) -> None:
 def freeze(scene: Scene) -> None:
     """Each write waits, as before a snapshot."""
     scene.host.disk.freeze()
-    _keep_bad(scene)
+    _keep_bad(scene, lambda: scene.host.facts.mark(Mark.NO_WRITES))
     scene.host.disk.thaw()
 
 

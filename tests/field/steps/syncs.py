@@ -20,9 +20,11 @@ _DELAY = 0.05  # seconds; a longer stall of the machine can make a write miss it
 @contextlib.contextmanager
 def _frozen(host: Machine) -> Iterator[None]:
     host.facts.mark(Mark.BAD_DISK)
+    host.facts.mark(Mark.NO_WRITES)
     host.disk.freeze()
     yield
     host.facts.mark(Mark.BAD_DISK)
+    host.facts.mark(Mark.NO_WRITES)
     host.disk.thaw()
 
 
