@@ -28,6 +28,18 @@ _FLAGS = [
     "--param=ggc-min-heapsize=393216",
 ] if IS_GCC else [])
 
+# All processes of a program increment the same counters in a memory-mapped file (%m%c). No count is
+# therefore lost if a process is killed, or calls execve() or _exit(). The path is compiled in,
+# because many tests clear the environment. tools/checks/coverage.py has the same path.
+_COVERAGE_FLAGS = [
+    "-fcoverage-mapping",
+    "-fcoverage-compilation-dir=.",
+    "-fprofile-instr-generate=/var/tmp/muster-coverage/%m%c.profraw",
+    "-fprofile-list=tools/bazel/covered.txt",
+    "-fprofile-update=atomic",
+    "-mllvm -runtime-counter-relocation",
+]
+
 _LEVELS = {
     "optimised": [],
     "small": ["-Os"],
@@ -103,9 +115,11 @@ def variants_of_folder(has_cases):
     normal = usual if is_quick else level_in_program(native.package_name())
     if normal == "cold" and not is_own_workspace():
         normal = usual
+    instrumented = "quick" if _is_in(_QUICK_WHEN_CHECKED) else usual
     levels = {
         _setting("normal"): normal,
-        _setting("checked"): "quick" if _is_in(_QUICK_WHEN_CHECKED) else usual,
+        _setting("checked"): instrumented,
+        _setting("coverage"): instrumented,
         _setting("files"): "quick",
         _setting("release"): usual,
         _setting("threads"): "threads" if _is_in(_THREADED) else normal,
@@ -135,6 +149,7 @@ def common_deps():
     """The checksum of the system, and the files that common_flags() name."""
     return [str(Label("//tools/third_party:checksum"))] + select({
         _setting("checked"): [_setting("not_sanitized")],
+        _setting("coverage"): [_setting("covered")],
         "//conditions:default": [],
     })
 
@@ -142,6 +157,7 @@ def common_flags():
     """What all variants share."""
     return [each for each in _FLAGS if is_tested_setup() or each != "-Werror"] + select({
         _setting("checked"): ["-fsanitize-ignorelist=tools/bazel/not_sanitized.txt"],
+        _setting("coverage"): _COVERAGE_FLAGS,
         "//conditions:default": [],
     }) + select({
         _setting("with_ablation"): ["-DMUSTER_ABLATION"],
