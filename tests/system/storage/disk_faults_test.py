@@ -33,6 +33,11 @@ def after_a_power_cut(host: Host) -> dict[str, bytes]:
     return {}
 
 
+def until_the_journal_is_closed(host: Host) -> None:
+    """Until the first event, the database is closed and has no log."""
+    until(lambda: [each.name for each in Path(host.data).glob("events.db*")], ["events.db"])
+
+
 def fill_disk(host: Host) -> None:
     sh(f"sync -f {host.data}; cd {host.data}\n"
        "for size in 1M 1k; do dd if=/dev/zero of=filler$size bs=$size 2>/dev/null || sync -f ."
@@ -92,8 +97,7 @@ class DiskFaultsTest(RackTest):
         sh(f"mkdir {host.data}; mount -t tmpfs -o nr_inodes=60,mode=700 none {host.data}")
         self.addCleanup(sh, f"umount -l {host.data}")
         host.start()
-        # Until the first event, the database is closed and has no log.
-        until(lambda: [each.name for each in Path(host.data).glob("events.db*")], ["events.db"])
+        until_the_journal_is_closed(host)
         sh(f"for n in $(seq 60); do touch {host.data}/filler$n 2>/dev/null || true; done")
         self.assertRegex(host.muster("send config 1 --key k --retain"),
                          "^0 .*events.db: No space left .*df -i")
@@ -133,10 +137,11 @@ class DiskFaultsTest(RackTest):
         host.flags = ["--datastore=none"]  # without `join`, only the disk leads to the peer
         peer.start()
         host.start()
+        until_the_journal_is_closed(host)  # which frees the space of its log
         fill_disk(host)
+        self.assertIn("No space left", host.muster("tags set role=web"))
         host.succeeds(f"join {peer.ip}")
         until(lambda: f"peer {peer.ip}".encode() in after_a_power_cut(host).get("identity", b""))
-        host.says("status", 0, "No space left")
         host.power_off()
         host.start()
         self.assertTrue(host.get("/v1/members").get("warning"))
@@ -148,7 +153,7 @@ class DiskFaultsTest(RackTest):
         host.flags = ["--datastore=none"]
         peer.start()
         host.start()
-        host.kill()
+        host.stop()
         fill_disk(host)
         host.flags += ["--cluster=new", f"--join={peer.ip}"]
         host.start()
