@@ -25,6 +25,19 @@ def follow(host):
     return lambda: read(file).count("\n") - 1
 
 
+def send_batch(host, count):
+    """Repeats the events that flow control rejects, as it may while most members are down."""
+    events = [{"name": "bulk", "payload": "x" * 800}] * count
+
+    def send_remaining():
+        answer = host.get("/v1/user-events/batch", "POST", json.dumps({"events": events}))
+        del events[:len(answer["ids"])]
+        assert not events or answer["error"]["cause"] == "sending_too_fast", answer
+        return len(events)
+
+    until(send_remaining, 0)
+
+
 def dropped(host):
     lines = host.ask_text("GET", "/metrics").splitlines()
     return next(int(line.split()[1]) for line in lines
@@ -42,9 +55,8 @@ class UnresolvedArpTest(RackTest):
             host.sh("ip link set eth0 down")
         sender.sh(f"{NEVER_GIVE_UP}; ip neigh flush dev eth0")
 
-        batch = json.dumps({"events": [{"name": "bulk", "payload": "x" * 800}] * 8})
         for _ in range(EVENTS // 8):
-            assert len(sender.get("/v1/user-events/batch", "POST", batch)["ids"]) == 8
+            send_batch(sender, 8)
         until(lambda: counts[live]() == EVENTS or dropped(sender) > 0)
         assert dropped(sender) == 0
 
