@@ -5,6 +5,8 @@ import signal
 import socket
 import sys
 
+import pytest
+
 from tests.harness.machine import AS_NOBODY
 from tests.harness.machine import PYTHON
 from tests.harness.machine import children
@@ -43,6 +45,7 @@ class MusterRunTest(RackTest):
         assert "another process is already listening on port 8080" in host.log(), (
             "also without /proc/net")
 
+    @pytest.mark.unsanitized("runs as PID 1 without its own /proc, which the leak check needs")
     def test_as_pid_1_muster_reaps_orphans_and_forwards_signals(self):
         host = self.rack.add()
         container = ["unshare", "--pid", "--fork", "--kill-child"]

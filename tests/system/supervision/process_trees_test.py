@@ -7,6 +7,8 @@ import signal
 import socket
 import subprocess
 
+import pytest
+
 from tests.harness.machine import AS_NOBODY
 from tests.harness.machine import PYTHON
 from tests.harness.machine import children
@@ -241,6 +243,7 @@ class ProcessTreesTest(RackTest):
         write(f"{self.work}/finish", "")
         until(lambda: runs(reaper) or runs(self.pid("server")), False)
 
+    @pytest.mark.unsanitized("runs as PID 1 without its own /proc, which the leak check needs")
     def test_as_pid_1_muster_run_waits_for_a_wrapped_server(self):
         outer = self.start("./serve; true", before=["unshare", "--pid", "--fork", "--kill-child"])
         os.kill(int(*children(outer.pid)), signal.SIGTERM)
