@@ -145,6 +145,13 @@ def library_size_linkopts():
         "//conditions:default": ["-Wl,--strip-all"],
     })
 
+def library_sanitizer_linkopts():
+    """A sanitized libmuster.so needs the shared runtime, which the tests preload."""
+    return select({
+        _setting("checked"): ["-shared-libsan"],
+        "//conditions:default": [],
+    })
+
 def common_deps():
     """The checksum of the system, and the files that common_flags() name."""
     return [str(Label("//tools/third_party:checksum"))] + select({

@@ -114,9 +114,8 @@ STAGES = {
         targets=f"//tests/store/... {_unit_tests('agent member store')}", command=_THREADS)),
     "long-checked": Stage("further tests under the other sanitizers", Bazel(
         targets="//tests/store/... //tests/sim:swarm_test", command=_CLANG)),
-    # The programs that load libmuster are not built with the sanitizers' runtime.
-    "long-sanitized": Stage("the system tests under these sanitizers (needs root)", Bazel(
-        "system,-library", "//tests/system:all", _CLANG)),
+    "long-sanitized": Stage("the system tests under these sanitizers (needs root)",
+                            Bazel("system", "//tests/system:all", _CLANG)),
     "packaged": Stage("the system tests with the release build (needs root)",
                       Bazel("system", "//tests/system:all", _RELEASE)),
     "fuzz": Stage("libFuzzer runs each fuzz target for a minute", Script("tools/fuzz", False)),

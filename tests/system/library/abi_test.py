@@ -1,11 +1,13 @@
 """The dependencies and exported symbols of the shared object, and its two headers."""
 
 import re
+from pathlib import Path
 
 from tests.harness.programs import TOP
 from tests.harness.rack import read
 from tests.system.library.embedded import HEADERS
 from tests.system.library.embedded import LibraryTest
+from tests.system.library.embedded import SANITIZER_RUNTIME
 from tests.system.library.embedded import SOURCES
 from tests.system.library.embedded import STRICT
 from tests.system.library.embedded import succeed
@@ -26,10 +28,12 @@ class AbiTest(LibraryTest):
         dynamic = succeed("readelf", "--dynamic", self.library)
         needed = re.findall(r"\(NEEDED\).*\[(.*)\]", dynamic)
         self.assertIn("libuv.so.1", needed)
-        self.assertEqual([name for name in needed if not re.fullmatch(MAY_BE_NEEDED, name)], [])
+        self.assertEqual([name for name in needed if not re.fullmatch(MAY_BE_NEEDED, name)],
+                         [Path(SANITIZER_RUNTIME).name] if SANITIZER_RUNTIME else [])
         self.assertIn("soname: [libmuster.so.0]", dynamic)
         self.assertIn("NODELETE", dynamic)
-        self.assertNotIn("undefined symbol", succeed("ldd", "-r", self.library))
+        self.assertNotIn("undefined symbol", succeed(
+            "env", f"LD_LIBRARY_PATH={self.folder}", "ldd", "-r", self.library))
 
     def test_the_library_exports_only_the_functions_of_its_header(self):
         lines = succeed("nm", "--dynamic", "--extern-only", "--defined-only", self.library)

@@ -21,6 +21,16 @@ SOURCES = Path(__file__).resolve().parent / "programs"
 HEADERS = f"-I{TOP}/src/embed/include"
 STRICT = ["-Wall", "-Wextra", "-Werror", "-pedantic"]
 TOLERANCE = 4  # in seconds, for the tests that need a short one
+# A sanitized library needs this shared object, which a program must load before any other.
+SANITIZER_RUNTIME = os.environ.get("SANITIZER_RUNTIME")
+
+
+def with_runtime(*command: str, finds_leaks: bool = True) -> list[str]:
+    """The command for a program that loads the library, which may be sanitized."""
+    if not SANITIZER_RUNTIME:
+        return list(command)
+    options = f"{os.environ.get('ASAN_OPTIONS', '')}:detect_leaks={finds_leaks:d}"
+    return ["env", f"LD_PRELOAD={SANITIZER_RUNTIME}", f"ASAN_OPTIONS={options}", *command]
 
 
 def succeed(*command, **options):
@@ -90,7 +100,9 @@ class PythonProgram(Program):
     """It has the methods of muster.Node, and those of programs/host.py."""
 
     def __init__(self, host):
-        super().__init__(host, [sys.executable, "-BS", f"{SOURCES}/host.py"], socket.SOCK_STREAM)
+        # Python itself does not free all its memory when it exits.
+        command = with_runtime(sys.executable, "-BS", f"{SOURCES}/host.py", finds_leaks=False)
+        super().__init__(host, command, socket.SOCK_STREAM)
         self.answers = self.socket.makefile("rb")
         self.seen = []
 
@@ -144,7 +156,7 @@ class CProgram(Program):
     """programs/host.c, which lists its commands."""
 
     def __init__(self, host, program):
-        super().__init__(host, [program], socket.SOCK_SEQPACKET)
+        super().__init__(host, with_runtime(program), socket.SOCK_SEQPACKET)
 
     def send(self, *words):
         with contextlib.suppress(ConnectionError):  # answer() says how it has ended
@@ -178,6 +190,8 @@ class LibraryTest(rack.RackTest):
         self.library = f"{self.folder}/libmuster.so.0"
         self.install_library(os.environ["TESTED_LIBRARY"])
         os.symlink("libmuster.so.0", f"{self.folder}/libmuster.so")
+        if SANITIZER_RUNTIME:  # for the linker
+            os.symlink(SANITIZER_RUNTIME, f"{self.folder}/{Path(SANITIZER_RUNTIME).name}")
         self.key = self.new_key()
 
     def install_library(self, path):
@@ -197,7 +211,7 @@ class LibraryTest(rack.RackTest):
     def check_every_method(self, program):
         """Runs a build of programs/every_method.cpp."""
         files = [write_key(self.rack.add(), self.key) for _ in range(2)]
-        self.assertEqual(succeed(program, *files, self.new_key().strip()), "")
+        self.assertEqual(succeed(*with_runtime(program), *files, self.new_key().strip()), "")
 
     def add_host(self, *settings):
         host = self.rack.add(*(f"--{each}" for each in ("restart-grace=0s", *settings)))

@@ -11,6 +11,7 @@ from tests.harness.rack import until
 from tests.system.library.embedded import LibraryTest
 from tests.system.library.embedded import STRICT
 from tests.system.library.embedded import settings_of
+from tests.system.library.embedded import with_runtime
 
 CLIENTS, COPIES = 6380, 6381
 WRITES_MAX = 5000
@@ -31,7 +32,7 @@ class ExampleCacheTest(LibraryTest):
                 return ""
 
     def start(self, host):
-        self.copies[host] = host.spawn(self.program, *settings_of(host))
+        self.copies[host] = host.spawn(*with_runtime(self.program), *settings_of(host))
         until(lambda: self.ask(host.ip, CLIENTS, "get nothing"), "none")
 
     def write(self, done):

@@ -8,6 +8,8 @@ import socket
 import struct
 from pathlib import Path
 
+import pytest
+
 from tests.harness import agents
 from tests.harness import timing
 from tests.harness.rack import read
@@ -169,6 +171,7 @@ class HostProcessTest(LibraryTest):
             self.assertEqual(descriptors(program), before)
             program.end()
 
+    @pytest.mark.unsanitized("the preloaded runtime needs free descriptors to check virtual calls")
     def test_too_few_descriptors_are_an_error(self):
         host = self.add_host()
         settings = [*settings_of(host), f"data-dir={host.data}"]

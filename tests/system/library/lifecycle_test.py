@@ -17,6 +17,7 @@ from tests.system.library.embedded import failures
 from tests.system.library.embedded import settings_of
 from tests.system.library.embedded import shown
 from tests.system.library.embedded import statuses
+from tests.system.library.embedded import with_runtime
 from tools.examples.library import muster
 
 BURST = 5000
@@ -201,13 +202,13 @@ class LifecycleTest(LibraryTest):
 
     def test_the_python_example_prints_events_and_leaves_at_ctrl_c(self):
         first, host = self.start_agent(), self.add_host()
-        example = host.spawn("env", "--default-signal=INT", sys.executable, muster.__file__,
-                             *settings_of(host))
+        command = with_runtime(sys.executable, muster.__file__, finds_leaks=False)
+        example = host.spawn("env", "--default-signal=INT", *command, *settings_of(host))
         until(lambda: "member.joined n1" in host.log())
         first.succeeds("send hello")
         until(lambda: "user n1 hello" in host.log())
         example.send_signal(signal.SIGINT)
         self.assertEqual(example.wait(agents.DEADLINE), 0)
         until(lambda: statuses(first, "n2"), ["left"])
-        self.assertEqual(host.spawn(sys.executable, muster.__file__, "nam=a").wait(), 1)
+        self.assertEqual(host.spawn(*command, "nam=a").wait(), 1)
         self.assertNotIn("Traceback", host.log())

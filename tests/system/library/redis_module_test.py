@@ -15,6 +15,7 @@ from tests.system.library.embedded import failures
 from tests.system.library.embedded import settings_of
 from tests.system.library.embedded import shown
 from tests.system.library.embedded import succeed
+from tests.system.library.embedded import with_runtime
 
 READY = "to accept connections"  # in the log of Redis
 
@@ -36,7 +37,8 @@ class RedisModuleTest(LibraryTest):
         self.socket = f"{self.folder}/{name}.sock"
         started = self.host.log().count(READY)
         self.redis = self.host.spawn(
-            f"{self.folder}/redis-server", "--port", "0", "--unixsocket", self.socket,
+            *with_runtime(f"{self.folder}/redis-server", finds_leaks=False),
+            "--port", "0", "--unixsocket", self.socket,
             "--dir", self.folder, "--dbfilename", f"{name}.rdb",
             "--enable-debug-command", "yes", "--enable-module-command", "yes")
         until(lambda: self.host.log().count(READY) > started)
