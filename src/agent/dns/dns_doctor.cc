@@ -254,7 +254,8 @@ void CheckResolvConf(const ResolvConf& conf, const dns::Settings& settings, DnsC
   }
 }
 
-// `fault`: why programs do not find `name`; empty: they do.
+}  // namespace
+
 DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
                        const std::string& name, const std::string& fault) {
   DnsCheck check{"resolver", absl::StrCat("applications can resolve ", name)};
@@ -296,6 +297,8 @@ DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
   }
   return check;
 }
+
+namespace {
 
 std::string ListOfNames(std::vector<std::string> names) {
   const size_t more = names.size() - std::min(names.size(), kNamesListedMax);

@@ -28,6 +28,11 @@ struct DnsCheckInput {
   std::vector<std::string> merged = {};
 };
 
+// Runs the `resolver` check on the configuration files below `root`. `fault` is the reason why
+// applications cannot resolve `name`, or empty if they can. Blocks on disk I/O.
+api::Dns::Check CheckResolver(const std::string& root, const dns::Settings& settings,
+                              const std::string& name, const std::string& fault);
+
 // Runs the DNS checks of `muster doctor`: whether the agent responds to DNS queries (`dns`),
 // whether the system's resolver forwards queries to the agent (`resolver`), and whether all service
 // and member names are valid in DNS (`names`). Use it only on the event loop's thread.
