@@ -51,6 +51,14 @@ class CommandLineTest(RackTest):
         assert first.log().count("waiting up to") == 1
 
     @timing.test(limit=0.25)  # a completion waits only 500 ms for the agent
+    def test_the_ssh_tunnel_of_muster_page_leads_to_the_address_of_the_current_login(self):
+        [host] = self.rack.start(1)
+        tunnel = f"ssh -N -L 8080:{host.socket}.read-only root@"
+        host.environment.pop("SSH_CONNECTION", None)
+        host.says("page", 0, tunnel + os.uname().nodename)
+        host.environment["SSH_CONNECTION"] = f"10.22.0.9 50000 {host.ip} 22"
+        host.says("page", 0, tunnel + host.ip)
+
     def test_bash_completion_quotes_a_tag_and_does_not_execute_it(self):
         host, = self.rack.start(1)
         tag = f"note='$(touch {self.rack.folder}/ran)' `id`; \"a\"! b:c"

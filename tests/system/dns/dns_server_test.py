@@ -105,6 +105,18 @@ class DnsServerTest(RackTest):
         until(is_stale, False)
         both_have(servers[:2])
 
+    def test_an_agent_that_cannot_serve_dns_reports_the_cause_and_the_fix(self):
+        host = self.rack.add()
+        host.sh("ip address del ::1/128 dev lo")
+        host.before = ["setpriv", "--bounding-set=-net_bind_service"]
+        for flags, code, part in [
+                ("--dns=127.0.0.1:53", 1, "requires the CAP_NET_BIND_SERVICE capability"),
+                ("--dns=[::1]:8600", 1, "enable IPv6 on lo"),
+                ("--dns=127.0.0.1:8600 --dns-near-min=0", 2, "it must be a number from 1 to")]:
+            host.flags = flags.split()
+            self.assertEqual(host.launch().wait(DEADLINE), code, flags)
+            self.assertIn(part, host.log())
+
     def test_a_restart_loses_no_query(self):
         client = Client(self.rack)
         client.host.start()

@@ -1,14 +1,16 @@
-"""Joining a cluster: the DNS names of seeds, and conflicts of member names."""
+"""Joining a cluster: the DNS names of seeds, timeouts, and conflicts of member names."""
 
 import os
 import subprocess
 import uuid
 
+from tests.harness import timing
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
 from tests.harness.rack import TOP
 from tests.harness.rack import meet
 from tests.harness.rack import sh
+from tests.harness.rack import stays
 from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
 
@@ -74,6 +76,23 @@ class JoinTest(RackTest):
         host.start("RES_OPTIONS=timeout:30 attempts:5")
         assert host.get("/v1/status")["join"] == {"state": "joining", "last_error": None}
         host.stop()
+
+    def test_an_agent_that_cannot_join_within_its_join_timeout_exits_with_code_4(self):
+        self.rack.add()  # the seed, whose agent does not run
+        host = self.rack.add("--join-timeout=300ms")
+        self.assertEqual(host.launch().wait(DEADLINE), 4)
+        self.assertIn("could not join within 0.3s", host.log())
+
+    @timing.test(limit=0.5)
+    def test_the_join_timeout_is_extended_while_an_unresponsive_member_has_the_name(self):
+        peer, old = self.rack.start(2)
+        old.power_off()
+        new = self.rack.add("--join-timeout=1500ms")
+        new.name = old.name
+        new.start()
+        stays(new.agent.poll, None, seconds=2)
+        peer.succeeds(f"force-leave {old.name} --evict")
+        meet([peer, new])
 
     def test_an_agent_whose_name_is_taken_exits_with_code_6_under_systemd(self):
         self.rack.start(1)

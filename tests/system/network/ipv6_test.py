@@ -1,5 +1,7 @@
 """IPv6-only hosts, dual-stack hosts, and temporary or deprecated IPv6 addresses."""
 
+import socket
+
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
 from tests.harness.rack import TOP
@@ -73,6 +75,18 @@ class Ipv6Test(RackTest):
         second.sh(f"ip address del {second.ip}/24 dev eth0")
         assert second.launch().wait(DEADLINE) == 1
         assert "IPv6, but all peers have IPv4" in second.log()
+
+    def test_an_agent_whose_ipv6_port_is_taken_stays_in_its_ipv4_cluster(self):
+        first, second = self.rack.start(2)
+        second.add_ipv6()
+        with second.entered(), socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as other:
+            other.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
+            other.bind(("::", 7946))
+            second.says("join fd22::1", 1, "muster restart")
+        until(lambda: "event=ipv6.failed" in second.log())
+        self.assertEqual(listens_on_ipv6(second), [False, False])
+        first.says("send test --wait all", 0)
+        second.says("ping n1", 0)
 
     def test_a_single_agent_switches_to_an_ipv4_address_that_appears_later(self):
         host = start_ipv6_only(self.rack)

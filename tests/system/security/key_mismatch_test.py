@@ -1,5 +1,6 @@
 """Agents report missing or different encryption keys, and the fixes that they suggest work."""
 
+import os
 import re
 import subprocess
 
@@ -40,6 +41,15 @@ class KeyMismatchTest(RackTest):
         host.flags[host.flags.index("--encryption=off")] = "--encryption=accept"
         host.start()
         host.says("keys list", 0)
+
+    def test_a_join_installs_neither_an_invalid_key_nor_one_that_the_agent_would_not_use(self):
+        host = self.rack.add("--encryption=off")
+        host.start()
+        for key, part in [("not a key", "a key is not valid"),
+                          (self.new_key().strip(), "started with --encryption off")]:
+            request = {"addresses": ["10.22.0.2"], "keys": [key]}
+            self.assertIn(part, host.ask_text("POST", "/v1/join", request, range(400, 500)))
+            self.assertFalse(os.path.exists(f"{host.data}/keys"))
 
     def test_the_hint_of_keys_add_encrypts_a_running_cluster_without_a_member_failure(self):
         hosts, key = self.rack.start(3), self.new_key()

@@ -83,6 +83,29 @@ TEST_F(Hub, TheHistoryNeedsNoReaderAndEndsWithTheRun) {
   EXPECT_EQ(backend_.past.events[1].type, "self.stopped");
 }
 
+TEST_F(Hub, AFloodOfJoinsIsCutShortInTheHistoryButNotForReaders) {
+  core::Event event;
+  event.type = core::EventType::kMemberJoined;
+  event.member = backend_.AddMember("n2").id;
+  const std::vector<StreamEvent>& history = backend_.past.events;
+  for (size_t i = 0; i < EventHub::kArrivalsMax + 3; ++i) hub_.Publish(backend_.time, event);
+  ASSERT_EQ(history.size(), EventHub::kArrivalsMax + 1);
+  EXPECT_EQ(history.back().type, "history.lost");
+
+  const auto others = Read({"member.joined"}, "n3");
+  hub_.Publish(backend_.time, event);
+  EXPECT_EQ(history.back().type, "history.lost");
+  auto reader = Read({"member.joined"}, "n2");
+  hub_.Publish(backend_.time, event);
+  EXPECT_TRUE(reader->Next());
+  reader.reset();
+
+  const size_t before = history.size();
+  backend_.time += EventHub::kArrivalsWithin;
+  hub_.Publish(backend_.time, event);
+  EXPECT_EQ(history.size(), before + 1);
+}
+
 TEST_F(Hub, KeepsNothingThatEverybodyHasRead) {
   const auto fast = Read();
   auto slow = Read();

@@ -59,6 +59,25 @@ TEST(EventLogTest, AMemberFails) {
   EXPECT_EQ(EventLogLevel(event), LogLevel::kWarning);
 }
 
+TEST(EventLogTest, OneLineReplacesTheRestOfAFloodOfJoins) {
+  struct Lines : LogSink {
+    Lines() { SetLogSink(this); }
+    ~Lines() override { SetLogSink(nullptr); }
+    bool Wants(LogLevel) const override { return true; }
+    void Write(LogLevel, std::string_view line) override { all.emplace_back(line); }
+    std::vector<std::string> all;
+  } lines;
+  Event event;
+  event.type = EventType::kMemberJoined;
+  EventLogger logger;
+  const TimePoint start = TimePoint::FromMicros(1);
+  for (size_t i = 0; i < EventLogger::kJoinsMax + 3; ++i) logger.Log(start, event);
+  ASSERT_EQ(lines.all.size(), EventLogger::kJoinsMax + 1);
+  EXPECT_TRUE(lines.all.back().starts_with("event=members.joined "));
+  logger.Log(start + EventLogger::kWithin, event);
+  EXPECT_EQ(lines.all.back(), FormatEvent(event));
+}
+
 TEST(EventLogTest, AnUnknownMemberHasNoName) {
   Event event;
   event.type = EventType::kMemberReaped;
