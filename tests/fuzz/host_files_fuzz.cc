@@ -43,14 +43,14 @@ void TryLifetimes(const std::string& text) {
 
 // The text is used for all of the resolver's files. A failed lookup always gets a suggested fix.
 void TryResolverFiles(const std::string& text) {
-  static const TempFolder kRoot;
-  std::filesystem::create_directories(kRoot / "etc/systemd");
-  const std::string files[] = {kRoot.Write("etc/resolv.conf", text),
-                               kRoot.Write("etc/nsswitch.conf", text),
-                               kRoot.Write("etc/systemd/resolved.conf", text)};
+  static const TempFolder root;
+  std::filesystem::create_directories(root / "etc/systemd");
+  const std::string files[] = {root.Write("etc/resolv.conf", text),
+                               root.Write("etc/nsswitch.conf", text),
+                               root.Write("etc/systemd/resolved.conf", text)};
   const dns::Settings settings = {Address::V4(0x7f000001, 53)};
-  MUSTER_CHECK(!agent::CheckResolver(kRoot.path(), settings, "n1", "").finding.empty());
-  MUSTER_CHECK(!agent::CheckResolver(kRoot.path(), settings, "n1", "not found").remedy.empty());
+  MUSTER_CHECK(!agent::CheckResolver(root.path(), settings, "n1", "").finding.empty());
+  MUSTER_CHECK(!agent::CheckResolver(root.path(), settings, "n1", "not found").remedy.empty());
   for (const std::string& file : files) std::filesystem::remove(file);
 }
 

@@ -28,8 +28,8 @@ namespace muster::member {
 namespace {
 
 const TempFolder& Folder() {
-  static const TempFolder kFolder;
-  return kFolder;
+  static const TempFolder stored;
+  return stored;
 }
 
 // A file in Folder() that exists as long as this object.
