@@ -44,6 +44,9 @@ constexpr const char* EventTypeOf(ServiceStatus status) {
   return status == ServiceStatus::kDraining ? "service.draining" : "service.down";
 }
 
+// The type of the event for a change of an instance's phase that causes none of those events.
+inline constexpr char kInstanceChanged[] = "instance.changed";
+
 // The name of an event type, and whether the embedded library and the agent emit it.
 struct EventType {
   const char* name;
@@ -68,6 +71,7 @@ inline constexpr EventType kEventTypes[] = {
     {"service.up"},
     {"service.draining"},
     {"service.down"},
+    {.name = "instance.changed", .in_library = false},
     {"conflict"},
     {"self.health"},
     {"self.isolated"},

@@ -42,6 +42,9 @@ constexpr ServiceField kServiceFields[] = {
     {"failures", &ServiceAttributes::failures, kCheck, kConfigAndRun, nullptr, "N",
      "number of consecutive timeouts or bad responses before the service is down; default: 3",
      kFailuresMax, "specify how many consecutive health checks must fail, such as failures = 3"},
+    {"start-period", &ServiceAttributes::start_period, kCheck, kAlsoApi, "1.1.0", "DURATION",
+     "how long the service may take to pass its first health check before it is 'broken'; "
+     "at most 24h; default: 90s"},
     {"weight", &ServiceAttributes::weight, kService, kAlsoApi, "0.11.0", "N",
      "load balancing weight, from 1 (default) to 256", kWeightMax,
      "specify a relative weight, such as 2; to drain the service, use 'muster maintenance "
@@ -75,7 +78,14 @@ absl::Status ParseField(const ServiceField& field, const std::string& text, Chec
     return Error(code, absl::StrCat(quoted, " is not a number from 1 to ", field.max),
                  field.remedy);
   } else if constexpr (std::is_same_v<T, Duration>) {
-    if (ParseDuration(text, value)) return absl::OkStatus();
+    // `every` is always given, and its limits are checked together with the health check.
+    const bool is_interval = key == "every";
+    if (text.empty() && !is_interval) return absl::OkStatus();
+    if (ParseDuration(text, value)) {
+      const bool is_in_range = *value >= Duration::Zero() && *value <= kStartPeriodMax;
+      if (is_in_range || is_interval) return absl::OkStatus();
+      return Error(code, quoted + " is out of range", "write a duration from 0s to 24h");
+    }
     if (source == CheckSource::kApi) {
       return Error(errors::kBadField, quoted + " is not a duration such as 2s");
     }

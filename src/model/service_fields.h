@@ -18,6 +18,7 @@ namespace muster::model {
 // The limits of the interval between two health checks of a service.
 inline constexpr Duration kEveryMin = Duration::Millis(100);
 inline constexpr Duration kEveryMax = Duration::Seconds(3600);
+inline constexpr Duration kStartPeriodMax = Duration::Seconds(int64_t{24} * 3600);
 inline constexpr uint16_t kFailuresMax = 100;
 // The largest load balancing weight of a service, which is the limit of HAProxy.
 inline constexpr uint16_t kWeightMax = 256;
@@ -33,6 +34,8 @@ struct ServiceAttributes {
   // How many consecutive health checks must fail before the service is down. 0 selects the default.
   uint16_t failures = 0;
   uint16_t weight = 0;  // the load balancing weight; 0 if none was given
+  // How long a new instance may fail its health check before it counts as broken.
+  Duration start_period = Duration::Seconds(90);
 };
 
 // Converts a config file key such as "check-host" to its spelling in `source`: "--check-host" on

@@ -30,7 +30,9 @@ struct EventService {
   std::string name, address;
   StringMap tags;
   IfSet<bool> failing = {};  // as in ServiceAnswer
-  MUSTER_JSON_FIELDS(name, address, tags, failing)
+  IfSet<std::string> phase = {};
+  IfSet<int64_t> crashes = {};
+  MUSTER_JSON_FIELDS(name, address, tags, failing, phase, crashes)
 };
 
 // The event "hello" also has the fields of MembersAnswer.

@@ -16,13 +16,9 @@ using model::kInMaintenance;
 using model::kMemberAway;
 using model::kMemberFailed;
 using model::kMemberLeft;
+using model::kServerAccepts;
+using model::kServerIsAsked;
 using model::kServiceRemoved;
-
-// The values of `reason` in ServicesAnswer::kept. They explain why an instance on an unreachable
-// member is still offered to load balancers: it has accepted a test connection (kServerAccepts), or
-// the first test connection is still in progress (kServerIsAsked).
-inline constexpr char kServerAccepts[] = "it accepts connections";
-inline constexpr char kServerIsAsked[] = "it is being asked";
 
 // One service instance, as the API reports it.
 struct ServiceAnswer {
@@ -41,7 +37,13 @@ struct ServiceAnswer {
   IfSet<int64_t> weight = {};    // the instance's load balancing weight
   // True if the instance is down although its member is up and it was not stopped deliberately.
   IfSet<bool> failing = {};
-  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone, weight, failing)
+  IfSet<std::string> phase = {};  // only if the instance is down
+  IfSet<int64_t> crashes = {};
+  IfSet<bool> crashes_inferred = {};  // `crashes` includes outages that only a check has seen
+  IfSet<bool> delisted = {};          // it is listed only because the request has lost=1
+  IfSet<bool> retired = {};           // its removal has retired the service
+  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone, weight, failing,
+                     phase, crashes, crashes_inferred, delisted, retired)
 };
 
 // Tells an application that its host is isolated or was evicted from the cluster. It is sent on the
@@ -99,8 +101,15 @@ struct ServiceRequest {
   // The service is deregistered once it has been down for this duration. An empty string means
   // never.
   IfSet<std::string> deregister_after = {};
+  IfSet<std::string> start_period = {};  // how long the first health check may take to pass
   MUSTER_JSON_FIELDS(tags, check, every, status, reason, address, check_host, check_ca,
-                     check_insecure, check_status, check_timeout, weight, deregister_after)
+                     check_insecure, check_status, check_timeout, weight, deregister_after,
+                     start_period)
+};
+
+struct RetireAnswer {
+  std::string service;  // the name of the retired service
+  MUSTER_JSON_FIELDS(service)
 };
 
 struct MaintenanceRequest {
