@@ -110,7 +110,10 @@ absl::Status RunningMember::Start() {
             [this](const auto& reports) {
               for (const core::EventReport& report : reports) Tell(LibraryEventOf(node(), report));
             },
-        .on_service_change = [this](const auto& change) { Tell(LibraryEventOf(node(), change)); },
+        .on_service_change =
+            [this](const model::ServiceChange& change) {
+              if (!change.is_only_condition) Tell(LibraryEventOf(node(), change));
+            },
         .on_services_moved = [] {},
         .summarize = [this] { return SummaryOf(member_, started_); },
         .add_facts = [](standing::Facts* facts) { facts->self = "this member"; }};

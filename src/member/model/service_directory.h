@@ -16,6 +16,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/model/names.h"
+#include "src/model/phase.h"
 #include "src/model/service_fields.h"
 #include "src/model/service_key.h"
 #include "src/wire/message.h"
@@ -27,6 +28,7 @@ enum class Listing : uint8_t {
   kExpires = 0,   // for ten minutes; also the value of every instance that is not down
   kStays = 1,     // for as long as its member is live and publishes it
   kStaysOld = 2,  // the same, once the ten minutes have passed; only ServiceTable sets this
+  kDelisted = 8,  // it has been lost for ten minutes; likewise
 };
 
 // A program that listens on a port of a member, as this agent knows it.
@@ -41,6 +43,14 @@ struct ServiceInstance {
   Address ip = {};      // its own, with port 0; unset: it is at the address of its member
   uint16_t weight = 0;  // for balancers; 0: none was given
   Listing listing = Listing::kExpires;
+  Condition condition = {};
+
+  // The released field `failing`: it is down on a live member, and has not ended in an ordinary
+  // way. Unlike the phase kBroken, this includes the start period and maintenance.
+  bool is_failing() const {
+    return (listing == Listing::kStays || listing == Listing::kStaysOld) &&
+           KindOfReason(reason) != ReasonKind::kNoResultYet;
+  }
 
   // Where clients connect.
   Address At(const Address& of_member) const {
@@ -87,9 +97,14 @@ using SharedServices = std::shared_ptr<const PackedServices>;
 // How many instances each service has, by ServiceStatus.
 using ServiceCounts = std::map<std::string, std::array<size_t, 4>>;
 
+// Why an instance needs attention. An instance in a crash loop can also be broken.
+enum class Problem : uint8_t { kBroken, kLost, kCrashLoop };
+inline constexpr std::array kProblemNames = {"broken", "lost", "crash_loop"};
+
 struct ServiceChange {
   ServiceInstance instance;
   std::optional<ServiceStatus> before;
+  bool is_only_condition = false;  // the event is kInstanceChanged instead of a service.* event
 };
 
 // A server that balancers should go on using, although its member is missing.
@@ -114,6 +129,14 @@ class ServiceDirectory {
   // Null or empty if this member has none.
   virtual SharedServices of(const HostId& member) const = 0;
   virtual const ServiceCounts& counts() const = 0;  // of all()
+  // all(), and for each failed member another set with the instances that all() no longer has.
+  virtual std::vector<SharedServices> all_with_lost() const { return all(); }
+  // The services of all_with_lost() that have a problem, with counts by Problem.
+  virtual ServiceCounts problems() const { return {}; }
+  // The services that were recently retired on this host, and have not been up since.
+  virtual std::vector<std::string> retired() const { return {}; }
+  // Declares that a service is no longer expected to run. kFailedPrecondition: an instance is up.
+  virtual absl::Status Retire(const std::string& name) = 0;
   // By member id.
   virtual std::vector<KeptServer> kept() const = 0;
   // Rises with each change of all() or kept(), also if a member failed.
@@ -132,6 +155,11 @@ class ServiceDirectory {
     bool is_configured = false;                 // it is a [[service]]
     bool is_held = false;  // set by FindOrder(): a process holds it, or is expected to reconnect
     Duration deregister_after;  // it is removed once it has been down this long; zero: never
+    // Its holder announces a planned stop, so any other disconnect is a crash.
+    bool announces_stop = false;
+    // For one Put(): its holder registers it only because it has not come up in its start period.
+    bool is_overdue = false;
+    bool awaits_check = false;  // set by FindOrder(): it drains until a check after its maintenance
 
     ServiceKey key() const { return {name, port, ip}; }
     ServiceInstance ToInstance(TimePoint since, const HostId& member = {}) const {

@@ -1,7 +1,6 @@
 #include "src/member/services/own_services.h"
 
 #include <algorithm>
-#include <array>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -12,14 +11,12 @@
 #include "src/member/services/error_codes.h"
 #include "src/member/services/service_doctor.h"
 #include "src/model/error_codes.h"
-#include "src/model/json.h"
 #include "src/model/service_fields.h"
 #include "src/model/service_reasons.h"
 #include "src/runtime/checks/check_cause.h"
 #include "src/runtime/checks/check_command.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/event_log.h"
-#include "src/runtime/loop/clock.h"
 #include "src/runtime/peer_target.h"
 #include "src/runtime/programs/environment.h"
 
@@ -29,15 +26,8 @@ namespace {
 using model::kUnchecked;
 using model::ServiceStatus;
 
-constexpr std::array<const char*, 3> kOwnerNames = {"config", "api", "program"};  // by Owner
 constexpr char kDisconnected[] = "the process that registered it disconnected";
 constexpr char kNotReconnected[] = "the process that registered it did not reconnect";
-
-// The position of a name in its list; its size if it is not there.
-template <typename Names>
-size_t PositionOf(const std::string& name, const Names& names) {
-  return static_cast<size_t>(std::find(names.begin(), names.end(), name) - names.begin());
-}
 
 std::string TextOf(const model::ServiceDirectory::Order& order) { return order.key().ToString(); }
 
@@ -48,11 +38,6 @@ std::string Clean(std::string reason) {
       reason.begin(), reason.end(),
       [](char c) { return static_cast<uint8_t>(c) < ' ' || c == 0x7f; }, '?');
   return reason;
-}
-
-TimePoint FromSavedTime(int64_t unix_us) {
-  const Duration age = Duration::Micros(runtime::UnixMicrosNow()) - Duration::Micros(unix_us);
-  return runtime::MonotonicNow() - std::max(age, Duration::Zero());
 }
 
 Error InConfigFile(const std::string& service, std::string remedy) {
@@ -71,14 +56,6 @@ const ServiceSettings* FindConfigured(const std::vector<ServiceSettings>& config
   const auto found =
       std::ranges::find(configured, key, [](const auto& each) { return each.order.key(); });
   return found == configured.end() ? nullptr : &*found;
-}
-
-void LogDropped(const std::string& service, std::string_view why) {
-  runtime::LogWarning(runtime::LogLine()
-                          .Add("event", "service.dropped")
-                          .Add("service", service)
-                          .Add("detail", why)
-                          .text());
 }
 
 void LogReplaced(const std::string& service) {
@@ -100,86 +77,6 @@ void LogMaintenance(const std::string& service, bool has_begun) {
 
 }  // namespace
 
-// ---- The last run ----
-
-[[gnu::cold]] void OwnServices::Start(const std::vector<ServiceSettings>& configured,
-                                      const SavedServices& saved, bool is_same_run) {
-  for (const ServiceSettings& each : configured) {
-    Own& own = services_[each.order.key()];
-    own.order = each.order;
-    own.owner = Owner::kConfig;
-    SetStatus(&own, ServiceStatus::kDown, kUnchecked);
-  }
-  maintenance_ = Maintenance(saved.maintenance);
-  for (const ServiceSettings& each : configured) EndMaintenanceOfUser(each.order.key());
-  // An instance that was registered again during a rollback has two entries. The first one that is
-  // restored wins, and that must be the one that the older agent could read.
-  for (const bool is_unknown : {false, true}) {
-    for (const SavedServices::Entry& entry : saved.services) {
-      if (runtime::IsUnknownToOlderAgents(entry.check) == is_unknown) Restore(entry, is_same_run);
-    }
-  }
-  for (auto& [key, own] : services_) BeginCheck(key, &own);
-  AwaitHolders();
-  if (!services_.empty()) Changed(false);
-}
-
-[[gnu::cold]] void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
-  const size_t owner = PositionOf(entry.owner, kOwnerNames);
-  const size_t status = PositionOf(entry.status, kStatusNames);
-  Order order(Key{entry.name, static_cast<uint16_t>(entry.port)});
-  order.tags = entry.tags;
-  order.every = Duration::Millis(entry.every_ms);
-  order.weight = WeightOf(entry.weight);
-  order.deregister_after =
-      Duration::Millis(std::max<int64_t>(entry.deregister_after_ms.value_or(0), 0));
-  model::Json values = model::ToJson(entry);
-  values.erase("weight");  // a saved weight is clamped, not rejected
-  const absl::Status read = model::ReadServiceFields(values, model::CheckSource::kApi, &order);
-  // The config file describes its services itself.
-  absl::Status valid = owner == static_cast<size_t>(Owner::kConfig)
-                           ? absl::OkStatus()
-                           : CheckOrder(order, runtime::CheckSource::kApi);
-  if (!read.ok() || order.port != entry.port || owner == kOwnerNames.size()) {
-    valid = Error(errors::kBadService, "this version of Muster cannot read it");
-  }
-  const Key key = order.key();
-  const auto known = services_.find(key);
-  const bool is_configured = known != services_.end();
-  const bool is_program = owner == static_cast<size_t>(Owner::kProgram);
-  if (is_program && !is_same_run && !entry.failed_us) return;
-  if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
-  // What a caller of the API has said of it is nothing to a service of the config file.
-  const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
-  if (is_of_file && owner != static_cast<size_t>(Owner::kConfig)) return;
-  if (is_configured && known->second.order.check != entry.check) return;
-  if (!is_configured && runtime::RunsCommand(entry.check)) {
-    return LogDropped(TextOf(order),
-                      "its health check is a command that is not in the config file");
-  }
-  if (valid.ok() && !is_configured) valid = MakeRoom();
-  if (!valid.ok()) {
-    // Older versions must not find an extended one in their file.
-    if (!entry.json.empty() && !entry.is_extended) unread_.push_back(entry.json);
-    return LogDropped(TextOf(order), ToStd(valid.message()));
-  }
-
-  Own& own = services_[key];
-  if (!is_configured) {
-    own.order = std::move(order);
-    own.owner = static_cast<Owner>(owner);
-    own.is_awaited = is_program && !entry.failed_us;
-    if (entry.failed_us) own.failed_at = FromSavedTime(*entry.failed_us);
-  }
-  own.json = entry.json;
-  const bool is_known = status < kStatusNames.size() && (is_same_run || own.order.check.empty());
-  own.order.status = is_known ? static_cast<ServiceStatus>(status) : ServiceStatus::kDown;
-  own.order.reason = is_known ? Clean(entry.reason) : kUnchecked;
-  // The saved time belongs to the saved status.
-  const bool has_same_status = static_cast<size_t>(own.order.status) == status;
-  own.since = has_same_status ? FromSavedTime(entry.since_us) : runtime::MonotonicNow();
-}
-
 void OwnServices::MoveTo(const Address& address) {
   options_.address = address;
   for (auto& [key, own] : services_) {
@@ -198,64 +95,31 @@ void OwnServices::AwaitHolders() {
     is_anybody_awaited = is_anybody_awaited || own.is_awaited;
   }
   if (!is_anybody_awaited) return;
-  come_back_.Start(kSeekAfterMs, [this] { SeekPrograms(); });
+  seek_at_ = host_->Now() + Duration::Millis(kSeekAfterMs);
+  give_up_at_ = TimePoint::Never();
+  ScheduleTimer();
 }
 
 void OwnServices::SeekPrograms() {
-  come_back_.Start(kComeBackMs - kSeekAfterMs, [this] { EndPatience(); });
+  seek_at_ = TimePoint::Never();
+  give_up_at_ = host_->Now() + Duration::Millis(kComeBackMs - kSeekAfterMs);
   for (auto& [key, own] : services_) {
     if (!own.is_awaited || own.check != nullptr) continue;
-    own.check = std::make_unique<runtime::ServiceCheck>(
-        options_.loop, runtime::CheckTarget(), Where(key), own.order.every,
-        [this, key = key](const runtime::CheckResult& result) {
-          if (result.kind != runtime::CheckResult::Kind::kRefused) return;
-          EndProgram(&services_.at(key));
-          Changed(false);
-        });
+    own.check = host_->StartCheck(runtime::CheckTarget(), Where(key), own.order.every,
+                                  [this, key = key](const runtime::CheckResult& result) {
+                                    if (result.kind != runtime::CheckResult::Kind::kRefused) return;
+                                    EndProgram(&services_.at(key));
+                                    Changed(false);
+                                  });
   }
 }
 
 void OwnServices::EndPatience() {
+  give_up_at_ = TimePoint::Never();
   for (auto& [key, own] : services_) {
     if (own.is_awaited) EndProgram(&own);
   }
-  Changed(false);
-}
-
-SavedServices OwnServices::saved() const {
-  SavedServices saved;
-  saved.saved_us = runtime::UnixMicrosNow();
-  const int64_t offset_us = saved.saved_us - runtime::MonotonicNow().micros();
-  for (const auto& [key, own] : services_) {
-    if (own.is_gone() && !own.has_failed()) continue;
-    const Order& order = own.order;
-    SavedServices::Entry entry = {order.name,
-                                  order.port,
-                                  kOwnerNames[static_cast<size_t>(own.owner)],
-                                  order.check,
-                                  order.every.millis(),
-                                  kStatusNames[static_cast<size_t>(order.status)],
-                                  order.reason,
-                                  own.since.micros() + offset_us,
-                                  order.tags};
-    const model::Json values = model::WriteServiceFields(order);
-    model::ReadJson(values, &entry);
-    entry.json = own.json;  // ReadJson() has overwritten it
-    if (own.has_failed()) entry.failed_us = own.failed_at.micros() + offset_us;
-    if (order.deregister_after != Duration::Zero()) {
-      entry.deregister_after_ms = order.deregister_after.millis();
-    }
-    entry.is_extended = runtime::IsNewKindOfCheck(order.check, order.check_options);
-    for (const model::ServiceField& field : model::ServiceFields()) {
-      if (field.since != nullptr && values.contains(field.json_key())) entry.is_extended = true;
-    }
-    // Older agents preserve an entry that they reject, but only in services.json.
-    if (runtime::IsUnknownToOlderAgents(order.check)) entry.is_extended = false;
-    saved.services.push_back(std::move(entry));
-  }
-  saved.unread = unread_;
-  saved.maintenance = maintenance_.state();
-  return saved;
+  was_away_ = false;
 }
 
 // ---- Users ----
@@ -265,6 +129,7 @@ std::optional<OwnServices::Order> OwnServices::FindOrder(const model::ServiceKey
   if (found == services_.end() || found->second.is_gone()) return std::nullopt;
   Order order = found->second.order;
   order.is_held = found->second.owner == Owner::kProgram;
+  order.awaits_check = found->second.drain_until_checked.has_value();
   if (found->second.owner == Owner::kConfig) {
     order.check.clear();  // it can hold a password
     order.check_options = {};
@@ -314,9 +179,10 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   } else if (known->second.owner == Owner::kConfig) {
     return InConfigFile(TextOf(order), "change it there, or use another name or port");
   } else if (holder != 0 && known->second.owner == Owner::kApi &&
-             order.reason.starts_with(model::kApplicationFailed) &&
-             order.status == ServiceStatus::kDown) {
-    // `muster run` reports an application that never came up, and is about to disconnect.
+             order.status == ServiceStatus::kDown &&
+             (order.is_overdue ||
+              model::KindOfReason(order.reason) == model::ReasonKind::kFailedApplication)) {
+    // `muster run` reports an application that never came up.
     return Error(errors::kServiceHeld,
                  TextOf(order) + " is registered through the API, and " +
                      "a failed start does not replace it",
@@ -327,7 +193,7 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
     return Error(errors::kServiceHeld,
                  absl::StrCat("another process has registered ", TextOf(order), ", which has been ",
                               kStatusNames[static_cast<size_t>(status)], " for ",
-                              FormatDuration(runtime::MonotonicNow() - known->second.since)),
+                              FormatDuration(host_->Now() - known->second.since)),
                  status == ServiceStatus::kDraining
                      ? "wait until that process has exited"
                      : "stop that process, or use another name or port");
@@ -335,10 +201,8 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
 
   Own& own = services_[key];
   const bool is_new = !is_known || own.is_gone();
-  if (is_new) {
-    ForgetFailures(key.name);
-    own.since = TimePoint();  // the downtime of its predecessor does not count
-  }
+  if (!is_known) own.life = LifeOfNew(key);
+  if (is_new) own.since = TimePoint();  // the downtime of its predecessor does not count
   if (holder != 0 && own.is_awaited &&
       (own.order.tags != order.tags || own.order.weight != order.weight)) {
     LogReplaced(TextOf(order));
@@ -351,9 +215,16 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   } else if (is_new) {
     own.owner = Owner::kApi;
   }
+  if (is_new) BeginLife(&own);
   if (is_new || has_new_check) BeginCheck(key, &own);
   if (order.check.empty()) {
-    if (SetStatus(&own, order.status, order.reason)) LogStatus(own);
+    const bool has_changed = SetStatus(&own, order.status, order.reason);
+    // A repeated report of an outage does not end the start period after planned downtime.
+    if (has_changed || order.status != ServiceStatus::kDown) {
+      own.life.Reported(host_->Now(), order.status, order.reason, DowntimeOf(key));
+    }
+    if (order.is_overdue && order.status == ServiceStatus::kDown) own.life.SetOverdue();
+    if (has_changed) LogStatus(own);
   } else if (is_new) {
     SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
@@ -366,6 +237,7 @@ bool OwnServices::TakeOrder(Own* own, const Order& order) {
   own->json.clear();
   own->order.status = before.status;
   own->order.reason = before.reason;
+  own->order.is_overdue = false;
   return before.check != order.check || before.every != order.every ||
          before.failures != order.failures || before.check_options != order.check_options;
 }
@@ -422,9 +294,12 @@ void OwnServices::EndProgram(Own* own) {
   own->holder = 0;
   const bool was_awaited = std::exchange(own->is_awaited, false);
   EndCheck(own);
-  if (own->order.check.empty() && own->order.reason.starts_with(model::kApplicationFailed)) {
-    own->failed_at = runtime::MonotonicNow();
-  }
+  // While the agent was not running, a holder could not announce its stop.
+  const bool announces_stop =
+      !was_awaited && (own->order.announces_stop || !own->order.check.empty());
+  const bool has_stopped_while_away = was_awaited && was_away_;
+  own->life.End(host_->Now(), announces_stop,
+                has_stopped_while_away ? Lifecycle::Downtime::kAway : DowntimeOf(own->order.key()));
   // It may have said why it ends.
   if (own->order.status == ServiceStatus::kDown) return;
   SetStatus(own, ServiceStatus::kDown, was_awaited ? kNotReconnected : kDisconnected);
@@ -445,10 +320,11 @@ absl::Status OwnServices::Remove(const model::ServiceKey& key) {
                  "stop that process, which deregisters the service immediately")
         .WithKind(errors::Kind::kFailedPrecondition);
   }
-  EndCheck(&found->second);
+  const bool is_unused = IsUnused(key, found->second);
   maintenance_.End(key);
   services_.erase(found);
   Changed(true);
+  if (is_unused) options_.removed_unused(key.name);
   return absl::OkStatus();
 }
 
@@ -478,8 +354,14 @@ absl::Status OwnServices::SetMaintenanceOfAll(const std::optional<std::string>& 
 
 void OwnServices::TakeMaintenance(Maintenance changed) {
   for (auto& [key, own] : services_) {
-    if (own.order.status == ServiceStatus::kUp && changed.Covers(key) != maintenance_.Covers(key))
-      own.since = runtime::MonotonicNow();
+    if (changed.Covers(key) == maintenance_.Covers(key)) continue;
+    const bool is_up = own.order.status == ServiceStatus::kUp;
+    if (is_up) own.since = host_->Now();
+    if (changed.Covers(key) || own.order.check.empty() || own.is_gone()) continue;
+    // The application may have been replaced since its last result.
+    if (is_up) own.drain_until_checked = Publish(key, own).reason;
+    BeginLife(&own);
+    BeginCheck(key, &own);
   }
   maintenance_ = std::move(changed);
   Changed(true);
@@ -504,16 +386,12 @@ std::vector<model::ServiceKey> OwnServices::KeysInMaintenance() const {
 
 ServiceSet OwnServices::set() const {
   ServiceSet set;
-  for (const auto& [key, own] : services_) {
-    set.push_back(own.order.ToInstance(own.since));
-    if (StaysListed(own)) set.back().listing = model::Listing::kStays;
-    maintenance_.Show(&set.back());
-  }
+  for (const auto& [key, own] : services_) set.push_back(Publish(key, own));
   return set;
 }
 
 void OwnServices::Changed(bool is_urgent) {
-  ScheduleExpiry();
+  ScheduleTimer();
   options_.changed(is_urgent);
 }
 
@@ -540,10 +418,11 @@ absl::Status OwnServices::CanConfigure(const std::vector<ServiceSettings>& confi
 
 void OwnServices::Configure(const std::vector<ServiceSettings>& configured) {
   const ServiceSet before = set();
+  std::vector<std::string> unused;
   for (auto it = services_.begin(); it != services_.end();) {
     const bool is_removed =
         it->second.owner == Owner::kConfig && FindConfigured(configured, it->first) == nullptr;
-    if (is_removed) EndCheck(&it->second);
+    if (is_removed && IsUnused(it->first, it->second)) unused.push_back(it->first.name);
     it = is_removed ? services_.erase(it) : std::next(it);
   }
   for (const ServiceSettings& each : configured) {
@@ -552,12 +431,15 @@ void OwnServices::Configure(const std::vector<ServiceSettings>& configured) {
     if (is_new) MakeRoom().IgnoreError();  // CanConfigure() has counted
     EndMaintenanceOfUser(key);
     Own& own = services_[key];
+    if (is_new) own.life = LifeOfNew(key);
+    const bool was_gone = own.is_gone();
     const bool was_configured = std::exchange(own.owner, Owner::kConfig) == Owner::kConfig;
-    if (!was_configured) ForgetFailures(key.name);
     if (TakeOrder(&own, each.order) || !was_configured) BeginCheck(key, &own);
+    if (is_new || was_gone) BeginLife(&own);
     if (is_new) SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
   if (!configured.empty() || set() != before) Changed(true);
+  for (const std::string& name : unused) options_.removed_unused(name);
 }
 
 // ---- Checks ----
@@ -569,35 +451,38 @@ void OwnServices::BeginCheck(const Key& key, Own* own) {
       *runtime::ParseCheck(own->order.check, own->order.check_options, own->source());
   if (own->order.failures != 0) target.failures = own->order.failures;
   target.SetService(key.name, key.ip.is_set());
-  own->check = std::make_unique<runtime::ServiceCheck>(
-      options_.loop, std::move(target), Where(key), own->order.every,
+  own->check = host_->StartCheck(
+      std::move(target), Where(key), own->order.every,
       [this, key](const runtime::CheckResult& result) { HandleResult(key, result); });
 }
 
 void OwnServices::EndCheck(Own* own) {
   own->result.reset();
-  runtime::ServiceCheck* const check = own->check.release();
-  if (check != nullptr) check->Close([check] { delete check; });
+  own->check.reset();
 }
 
 void OwnServices::HandleResult(const Key& key, const runtime::CheckResult& result) {
   Own& own = services_.at(key);  // its check ends before it does
+  const Service before = Publish(key, own);
+  if (own.drain_until_checked) own.since = host_->Now();
+  own.life.Checked(host_->Now(), result.is_well(), DowntimeOf(key));
   const bool has_changed =
       SetStatus(&own, result.is_well() ? ServiceStatus::kUp : ServiceStatus::kDown, result.reason);
   // The cause can change while the reason stays.
   const bool had_result = std::exchange(own.result, result).has_value();
-  if (!has_changed && had_result) return;
+  if (!has_changed && had_result && Publish(key, own) == before) return;
   // A service can be down from the last run on, whose log may be gone.
   if (has_changed || !result.is_well()) LogStatus(own);
-  if (has_changed) return Changed(false);
-  ScheduleExpiry();
+  if (has_changed || Publish(key, own) != before) return Changed(false);
+  ScheduleTimer();
 }
 
-bool OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) {
+bool OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) const {
+  own->drain_until_checked.reset();
   reason = status == ServiceStatus::kDown ? Clean(std::move(reason)) : "";
   const bool is_first = own->since == TimePoint();
   if (!is_first && own->order.status == status && own->order.reason == reason) return false;
-  if (is_first || own->order.status != status) own->since = runtime::MonotonicNow();
+  if (is_first || own->order.status != status) own->since = host_->Now();
   own->order.status = status;
   own->order.reason = std::move(reason);
   return true;
@@ -632,7 +517,7 @@ Error OwnServices::FindCause(const Own& own) {
   const Address where = Where(own.order.key());
   if (own.result) {
     return runtime::FindCause(own.check->target(), where, *own.result,
-                              [this] { return CurrentListeners(); });
+                              [this] { return host_->CurrentListeners(); });
   }
   if (own.is_gone()) {
     return {errors::kNoListener, "no process holds its registration",
@@ -643,24 +528,25 @@ Error OwnServices::FindCause(const Own& own) {
 
   // The caller checks it. Its program need not use TCP, so only a listener proves something.
   Error fault = runtime::FindListenerFault(
-      CurrentListeners(), where, runtime::IsLocalIp(where),
+      host_->CurrentListeners(), where, runtime::IsLocalIp(where),
       own.order.ip.is_set() ? runtime::AddressOf::kService : runtime::AddressOf::kHost);
   return fault.Is(errors::kListensElsewhere) ? fault : Error();
-}
-
-// Many services can go down in one turn of the loop.
-const runtime::Listeners& OwnServices::CurrentListeners() {
-  const uint64_t now_ms = uv_now(options_.loop);
-  if (std::exchange(listeners_ms_, now_ms) != now_ms) listeners_ = runtime::Listeners::OfThisHost();
-  return listeners_;
 }
 
 std::vector<model::Finding> OwnServices::Examine() {
   std::vector<DownService> named;
   const size_t total = services_.size();
   size_t down = 0;
+  std::vector<std::string> expected;  // those that are down as planned
   for (const auto& [key, own] : services_) {
     if (own.order.status != ServiceStatus::kDown || own.is_unchecked()) continue;
+    // If an instance has never been up, its first failure usually shows a mistake in its setup.
+    const model::Phase phase = own.life.phase(DowntimeOf(key));
+    if (phase == model::Phase::kStopped ||
+        (phase == model::Phase::kStarting && own.life.was_up())) {
+      expected.push_back(absl::StrCat(key.ToString(), " is ", model::PhaseName(phase)));
+      continue;
+    }
     if (++down > kDownServicesNamed) continue;
     Error cause = FindCause(own);
     if (own.result && (!own.result->output.empty() || own.result->lacks_datastore)) {
@@ -673,14 +559,13 @@ std::vector<model::Finding> OwnServices::Examine() {
     named.push_back({TextOf(own.order), own.order.reason, std::move(cause)});
   }
   std::vector<model::Finding> rows;
-  if (total > 0) rows.push_back(ServicesRow(named, down, total));
+  if (total > 0) rows.push_back(ServicesRow(named, down, total, expected));
   if (std::optional<model::Finding> row = maintenance_.Row()) rows.push_back(*std::move(row));
   return rows;
 }
 
 void OwnServices::Close() {
-  come_back_.Close();  // it would start checks
-  expiry_.Close();
+  host_->Close();
   for (auto& [key, own] : services_) EndCheck(&own);
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,14 +19,14 @@
 #include "src/core/node.h"
 #include "src/member/model/findings.h"
 #include "src/member/model/service_directory.h"
+#include "src/member/services/host_runtime.h"
+#include "src/member/services/lifecycle.h"
 #include "src/member/services/maintenance.h"
 #include "src/member/services/service_file.h"
 #include "src/member/services/service_set.h"
 #include "src/member/services/service_settings.h"
 #include "src/runtime/checks/check_result.h"
-#include "src/runtime/checks/listeners.h"
-#include "src/runtime/checks/service_check.h"
-#include "src/runtime/loop/timer.h"
+#include "src/runtime/checks/check_target.h"
 
 namespace muster::member {
 
@@ -48,8 +49,13 @@ class OwnServices {
     std::function<void(bool is_urgent)> changed;
     // How long the instance of a failed application stays listed.
     Duration forget_after = core::Options().tombstone_for;
+    // An operator has removed an instance of this service that was stopped or never up.
+    std::function<void(const std::string& name)> removed_unused = [](const std::string&) {};
   };
-  explicit OwnServices(Options options) : options_(std::move(options)) {}
+  explicit OwnServices(const Options& options)
+      : OwnServices(options, MakeHostRuntime(options.loop)) {}
+  OwnServices(Options options, std::unique_ptr<HostRuntime> host)
+      : options_(std::move(options)), host_(std::move(host)) {}
 
   // Takes over the services of the config file, and those of the last run. `is_same_run`: the
   // programs have run on, so each service is as it was. Otherwise checks have to find out.
@@ -76,6 +82,8 @@ class OwnServices {
   void AwaitHolders();
   // This host has another address now.
   void MoveTo(const Address& address);
+  // Whether this host is in planned downtime.
+  void SetAway(bool is_away);
 
   ServiceSet set() const;
   SavedServices saved() const;
@@ -100,21 +108,21 @@ class OwnServices {
     TimePoint since;          // the last change of the status
     std::string json;         // SavedServices::Entry::json, until the next order
     // The one that the order wants, or that of SeekPrograms().
-    std::unique_ptr<runtime::ServiceCheck> check;
+    std::unique_ptr<HostRuntime::Check> check;
     // Of the order's check: the first result that had the present reason. Unset: none has come.
     std::optional<runtime::CheckResult> result;
-    TimePoint failed_at = TimePoint::Never();  // when its `muster run` command failed
+    // Set from the end of its maintenance until the next result: the reason for which it drained.
+    std::optional<std::string> drain_until_checked;
+    Lifecycle life;
 
     runtime::CheckSource source() const {
       return owner == Owner::kConfig ? runtime::CheckSource::kConfigFile
                                      : runtime::CheckSource::kApi;
     }
     bool is_gone() const { return owner == Owner::kProgram && holder == 0 && !is_awaited; }
-    bool has_failed() const { return is_gone() && !failed_at.is_never(); }
     bool is_unchecked() const { return check != nullptr && !order.check.empty() && !result; }
   };
 
-  void Restore(const SavedServices::Entry& entry, bool is_same_run);
   absl::Status CheckFromApi(const Order& order) const;
   // Where the checks of this service connect.
   Address Where(const Key& key) const;
@@ -127,36 +135,48 @@ class OwnServices {
   void TakeMaintenance(Maintenance changed);
   // Starts the check that the order wants, and ends the old one.
   void BeginCheck(const Key& key, Own* own);
-  void EndCheck(Own* own);
+  static void EndCheck(Own* own);
   void HandleResult(const Key& key, const runtime::CheckResult& result);
   // False: nothing has changed.
-  static bool SetStatus(Own* own, model::ServiceStatus status, std::string reason);
+  bool SetStatus(Own* own, model::ServiceStatus status, std::string reason) const;
   void LogStatus(const Own& own);
   // Why a service is down, beyond its reason. No error: nothing more is known.
   Error FindCause(const Own& own);
-  const runtime::Listeners& CurrentListeners();
   // Checks whether awaited programs still listen.
   void SeekPrograms();
   void EndPatience();
   void EndProgram(Own* own);
   void Changed(bool is_urgent);
 
-  // In own_expiry.cc:
-  static bool StaysListed(const Own& own);
-  // The service is registered again, perhaps on another port, so its failed instances expire.
-  void ForgetFailures(const std::string& name);
+  // In own_lifecycle.cc:
+  Lifecycle::Downtime DowntimeOf(const Key& key) const;
+  void BeginLife(Own* own) const;
+  // The lifecycle of an instance that is not listed yet. On a new port, it replaces the latest
+  // crashed instance of its service.
+  Lifecycle LifeOfNew(const Key& key);
+  bool IsUnused(const Key& key, const Own& own) const;
+  Service Publish(const Key& key, const Own& own) const;
   TimePoint ExpiryOf(const Own& own) const;
-  void ScheduleExpiry();
-  void Expire();
+  void ScheduleTimer();
+  void HandleTimer();
+
+  // In own_storage.cc:
+  void Restore(const SavedServices::Entry& entry, const SavedLifecycles& lifecycles,
+               bool is_same_run);
+  void RestoreLife(const SavedServices::Entry& entry, const SavedLifecycles& lifecycles,
+                   Own* own) const;
+  TimePoint FromSavedTime(int64_t unix_us) const;
 
   Options options_;
+  std::unique_ptr<HostRuntime> host_;
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
   Maintenance maintenance_;
-  runtime::Listeners listeners_;
-  std::optional<uint64_t> listeners_ms_;  // when they were read, by the loop's clock
-  runtime::Timer come_back_{options_.loop};
-  runtime::Timer expiry_{options_.loop, runtime::Timer::kBackground};
+  bool is_away_ = false;
+  bool was_away_ = false;      // in the last run, until the awaited holders are back or given up
+  std::set<Key> former_keys_;  // of holders of the last run that have to register again
+  TimePoint seek_at_ = TimePoint::Never();     // the time for SeekPrograms()
+  TimePoint give_up_at_ = TimePoint::Never();  // the time for EndPatience()
 };
 
 }  // namespace muster::member

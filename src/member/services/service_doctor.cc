@@ -1,6 +1,8 @@
 #include "src/member/services/service_doctor.h"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -36,10 +38,14 @@ std::string RemediesOf(const std::vector<DownService>& named) {
 }  // namespace
 
 [[gnu::cold]] model::Finding ServicesRow(const std::vector<DownService>& named, size_t down,
-                                         size_t total) {
+                                         size_t total, const std::vector<std::string>& expected) {
   if (down == 0) {
-    return {kServicesRow, total == 1 ? "1 service on this host, none down"
-                                     : absl::StrCat(total, " services on this host, none down")};
+    const size_t shown = std::min(expected.size(), kDownServicesNamed);
+    std::string text = absl::StrCat(total, total == 1 ? " service" : " services", " on this host, ",
+                                    expected.empty() ? "none down" : "none broken: ",
+                                    absl::StrJoin(std::span(expected).first(shown), ", "));
+    if (shown < expected.size()) absl::StrAppend(&text, " and ", expected.size() - shown, " more");
+    return {kServicesRow, std::move(text)};
   }
   std::vector<std::string> findings(named.size());
   std::ranges::transform(named, findings.begin(), FindingOf);

@@ -22,7 +22,9 @@ inline constexpr size_t kDownServicesNamed = 5;
 
 // Returns the `services` row of `muster doctor`. Of the `total` local services, `down` are down,
 // and `named` describes the first few of those.
-model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total);
+// `expected` describes those that are down as planned.
+model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total,
+                           const std::vector<std::string>& expected = {});
 
 // Returns a `muster doctor` warning that not all members can see the local services whose IP
 // differs from this host's, because `member` supports only the older protocol version `level`.

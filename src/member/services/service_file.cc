@@ -176,6 +176,7 @@ void AddServersOf(const std::string& path, std::vector<model::KeptServer>* serve
   MUSTER_ASSIGN_OR_RETURN(SavedServices extended, ReadServicesOf(folder + kExtendedName));
   // An older version has run in between, so nobody has watched these services.
   const bool is_stale = extended.saved_us != all.saved_us;
+  if (!is_stale) all.lifecycles = std::move(extended.lifecycles);
   for (SavedServices::Entry& entry : extended.services) {
     if (is_stale && entry.owner != "api") continue;
     if (is_stale && !entry.check.empty()) entry.status.clear();
@@ -210,13 +211,14 @@ uint16_t WeightOf(const model::IfSet<int64_t>& saved) {
 
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {
   SavedServices extended{services.saved_us, services.has_stopped, {}};
+  extended.lifecycles = std::exchange(services.lifecycles, std::nullopt);
   std::ranges::copy_if(services.services, std::back_inserter(extended.services),
                        &SavedServices::Entry::is_extended);
   std::erase_if(services.services, [](const auto& entry) { return entry.is_extended; });
   return [folder, services = std::move(services), extended = std::move(extended)] {
     MUSTER_RETURN_IF_ERROR(WriteMaintenance(folder + kMaintenanceName, services.maintenance));
     const std::string path = folder + kExtendedName;
-    if (!extended.services.empty() || Exists(path)) {
+    if (!extended.services.empty() || extended.lifecycles || Exists(path)) {
       MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path, TextOfFile(extended)));
     }
     return store::ReplaceDurably(folder + kServicesName, TextOfFile(services));

@@ -17,6 +17,14 @@
 // the loop runs.
 namespace muster::member {
 
+// What the saved statuses do not show. The lists contain ServiceKey::ToString().
+struct SavedLifecycles {
+  bool was_away = false;  // the host was in planned downtime
+  std::vector<std::string> starting = {}, stopped = {}, never_up = {};
+  MUSTER_JSON_FIELDS(was_away, starting, stopped, never_up)
+  friend bool operator==(const SavedLifecycles&, const SavedLifecycles&) = default;
+};
+
 // The services of this host as the data folder has them: in services.json, and in extended.json,
 // which older versions neither read nor change.
 struct SavedServices {
@@ -39,17 +47,20 @@ struct SavedServices {
     model::IfSet<int64_t> weight = {};
     // Versions before 0.14.0 ignore these two.
     model::IfSet<int64_t> deregister_after_ms = {};
-    model::IfSet<int64_t> failed_us = {};  // when its `muster run` command failed; wall clock
+    model::IfSet<int64_t> failed_us = {};  // when it crashed; wall clock
+    // Versions before 1.1.0 ignore this.
+    model::IfSet<std::string> start_period = {};
     MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags, address,
                        check_host, check_ca, check_status, check_insecure, check_timeout, weight,
-                       deregister_after_ms, failed_us)
+                       deregister_after_ms, failed_us, start_period)
   };
   int64_t saved_us = 0;      // wall clock
   bool has_stopped = false;  // the agent stopped on purpose, and has said so to all members
   std::vector<Entry> services;
   std::vector<std::string> unread = {};  // whole entries that only a later version understands
   Maintenance::State maintenance = {};   // in maintenance.json, which older versions leave alone
-  MUSTER_JSON_FIELDS(saved_us, has_stopped, services)
+  model::IfSet<SavedLifecycles> lifecycles = {};  // in extended.json
+  MUSTER_JSON_FIELDS(saved_us, has_stopped, services, lifecycles)
 };
 
 uint16_t WeightOf(const model::IfSet<int64_t>& saved);

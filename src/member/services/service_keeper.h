@@ -87,6 +87,12 @@ class ServiceKeeper : public model::ServiceDirectory {
   std::vector<model::SharedServices> all() const override { return table_.all(); }
   model::SharedServices of(const HostId& member) const override { return table_.of(member); }
   const model::ServiceCounts& counts() const override { return table_.counts(); }
+  std::vector<model::SharedServices> all_with_lost() const override {
+    return table_.all_with_lost();
+  }
+  model::ServiceCounts problems() const override { return table_.problems(); }
+  std::vector<std::string> retired() const override;
+  absl::Status Retire(const std::string& name) override;
   std::vector<model::KeptServer> kept() const override { return kept_.kept(); }
   uint64_t version() const override { return table_.version() + kept_.version() + moves_; }
   std::optional<Order> FindOrder(const model::ServiceKey& key) const override {
@@ -121,7 +127,6 @@ class ServiceKeeper : public model::ServiceDirectory {
   void HandleChange(const model::ServiceChange& change);
   void Announce();
   bool IsMissing(const model::ServiceInstance& server) const;
-  size_t CountUp(const std::string& name) const;
   bool HasSubstitute(const model::KeptServer& server) const;
   void SaveServer(const model::ServiceInstance& server);
   // Those of another member that balancers use.

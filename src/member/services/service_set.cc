@@ -17,13 +17,65 @@
 namespace muster::member {
 namespace {
 
+using model::Listing;
+using model::Phase;
+
+// The listing and the condition of an instance in one byte. 1.0.0 preserves the byte, and reads any
+// value but 0 as Listing::kStays if the instance is down.
+struct ListingByte {
+  // Bits 0 to 2: a Listing, or a Phase that implies Listing::kStays, or one of these two.
+  static constexpr uint8_t kOverdue = 6;               // and broken
+  static constexpr uint8_t kOverdueInMaintenance = 7;  // and stopped
+  static constexpr uint8_t kStateMask = 7;
+  static constexpr uint8_t kInferred = 8;
+  static constexpr int kCrashesShift = 4;
+
+  static bool IsPhase(uint8_t state) {
+    return state >= static_cast<uint8_t>(Phase::kStarting) &&
+           state <= static_cast<uint8_t>(Phase::kBroken);
+  }
+
+  static uint8_t Of(const Service& service) {
+    const model::Condition& condition = service.condition;
+    auto state = static_cast<uint8_t>(static_cast<uint8_t>(service.listing) & kStateMask);
+    const auto phase = static_cast<uint8_t>(condition.phase.value_or(Phase::kHealthy));
+    if (service.listing != Listing::kExpires && IsPhase(phase)) {
+      state = phase;
+      if (condition.is_overdue && condition.phase == Phase::kBroken) state = kOverdue;
+      if (condition.is_overdue && condition.phase == Phase::kStopped) state = kOverdueInMaintenance;
+    }
+    return static_cast<uint8_t>(state | (condition.has_inferred_crashes ? kInferred : 0) |
+                                condition.crashes << kCrashesShift);
+  }
+
+  static void Read(uint8_t byte, Service* service) {
+    model::Condition& condition = service->condition;
+    const uint8_t state = byte & kStateMask;
+    condition.crashes = byte >> kCrashesShift;
+    condition.has_inferred_crashes = (byte & kInferred) != 0;
+    condition.is_overdue = state >= kOverdue;
+    if (IsPhase(state)) condition.phase = static_cast<Phase>(state);
+    if (state >= kOverdue) condition.phase = state == kOverdue ? Phase::kBroken : Phase::kStopped;
+    service->listing =
+        IsPhase(state) || state >= kOverdue ? Listing::kStays : static_cast<Listing>(state);
+  }
+};
+
+// The phase of an instance whose listing byte must be 0, because it has ended; 0 for none.
+uint8_t EndedPhaseOf(const Service& service) {
+  if (service.listing != Listing::kExpires) return 0;
+  return static_cast<uint8_t>(service.condition.phase.value_or(Phase::kHealthy));
+}
+
 bool HasListing(const ServiceSet& services) {
-  return std::ranges::any_of(
-      services, [](const Service& each) { return each.listing != model::Listing::kExpires; });
+  return !CanBePatched(services) || std::ranges::any_of(services, [](const Service& each) {
+    return ListingByte::Of(each) != 0;
+  });
 }
 
 // Two sorted lists: the services at the address of their member, then those with their own.
-// Then the weights of all, and then their listings. `kKind` says how they are encoded.
+// Then the weights of all, their listings, and the phases of those that have ended. `kKind` says
+// how they are encoded.
 struct Message {
   static constexpr uint8_t kKind = 1;
   ServiceSet services;
@@ -60,9 +112,18 @@ struct Message {
     // Versions before 0.14.0 end here.
     if (!f.Continues(has_listing)) return;
     for (Service& service : services) {
-      auto listing = static_cast<uint8_t>(service.listing);
+      uint8_t listing = ListingByte::Of(service);
       f.Number(listing);
-      service.listing = static_cast<model::Listing>(listing);
+      ListingByte::Read(listing, &service);
+    }
+    // Versions before 1.1.0 end here.
+    if (!f.Continues(!CanBePatched(services))) return;
+    for (Service& service : services) {
+      uint8_t phase = EndedPhaseOf(service);
+      f.Number(phase);
+      if (service.listing == Listing::kExpires && ListingByte::IsPhase(phase)) {
+        service.condition.phase = static_cast<Phase>(phase);
+      }
     }
   }
 
@@ -183,6 +244,10 @@ bool HasOwnAddress(const ServiceSet& services) {
 
 bool HasWeight(const ServiceSet& services) {
   return std::ranges::any_of(services, [](const Service& each) { return each.weight != 0; });
+}
+
+bool CanBePatched(const ServiceSet& services) {
+  return std::ranges::all_of(services, [](const Service& each) { return EndedPhaseOf(each) == 0; });
 }
 
 wire::Level LevelOf(const ServiceSet& services) {

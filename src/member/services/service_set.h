@@ -36,6 +36,8 @@ absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags
 // Whether any of them has an address of its own.
 bool HasOwnAddress(const ServiceSet& services);
 bool HasWeight(const ServiceSet& services);
+// False if 1.0.0 would skip a part of the set, and so could not build it from a change.
+bool CanBePatched(const ServiceSet& services);
 // From this level on, members read all of the set.
 wire::Level LevelOf(const ServiceSet& services);
 

@@ -24,6 +24,9 @@ class ServiceTable {
   // How long a down instance with Listing::kExpires is listed, and a dead member's set is kept.
   static constexpr Duration kDownFor = Duration::Seconds(600);
   static constexpr size_t kDueAtOnce = 1024;
+  // How long retired() has a name, which gives a monitoring system time to see it.
+  static constexpr Duration kRetiredFor = Duration::Seconds(3600);
+  static constexpr size_t kRetiredMax = 250;  // beyond this, the oldest name is dropped
 
   // A member, as users see it. Of an unknown member, `since` does not matter.
   struct Standing {
@@ -36,8 +39,8 @@ class ServiceTable {
   };
   struct Hooks {
     std::function<Standing(const HostId& member)> standing_of;
-    // A service has a new status, reason or tags, or it is new or gone. Not for services that
-    // were down all the time.
+    // A service has a new status, reason or tags, or it is new or gone. For services that
+    // were down all the time, only if they begin or cease to be broken, or have crashed again.
     std::function<void(const model::ServiceChange& change)> changed;
     // The member has been away for kDownFor. Comes again after the same time, until Forget().
     std::function<void(const HostId& member)> member_is_dead;
@@ -59,11 +62,20 @@ class ServiceTable {
 
   // As in model::ServiceDirectory.
   std::vector<model::SharedServices> all() const;
+  std::vector<model::SharedServices> all_with_lost() const;
+  const model::ServiceCounts& problems() const { return problems_; }
+  std::vector<std::string> retired(TimePoint now) const;
   // Searches them without a copy. `test` also gets empty sets.
   bool AnyOf(const std::function<bool(const model::SharedServices&)>& test) const;
   model::SharedServices of(const HostId& member) const;
   const model::ServiceCounts& counts() const { return counts_; }
   uint64_t version() const { return version_; }
+
+  size_t CountUp(const std::string& name) const;
+  // Retires a service, until an instance of it is up. Returns false if one is up now.
+  bool Retire(TimePoint now, const std::string& name);
+  // Does the same, but only if all remaining instances of the service are stopped.
+  void RetireIfStopped(TimePoint now, const std::string& name);
 
   // Never, if there are no services.
   TimePoint next() const { return deadlines_.next(); }
@@ -74,6 +86,7 @@ class ServiceTable {
   struct Host {
     model::SharedServices published;
     model::SharedServices shown;     // what users see of it; mostly the same object
+    model::SharedServices delisted;  // the instances with Listing::kDelisted
     uint64_t epoch = 0;              // as in Set()
     uint64_t boot = 0;               // of the member, when this set was first seen with it
     const char* why_down = nullptr;  // all its services; null: they are as the member says
@@ -83,19 +96,25 @@ class ServiceTable {
 
   static bool IsOfEarlierRun(const Host& host, const Standing& standing);
   void Refresh(TimePoint now, const HostId& member, Host* host);
-  // What users see of a known host.
+  // What users see of a known host. Adds the lost instances that it leaves out to `delisted`.
   static ServiceSet Judge(TimePoint now, const Host& host, const ServiceSet& published,
-                          const ServiceSet& before);
+                          const ServiceSet& before, ServiceSet* delisted);
+  void SetDelisted(const ServiceSet& delisted, Host* host);
+  void CountProblems(const ServiceSet& before, const ServiceSet& after);
   // Packs a set of services, and gives sets with equal services the same shape.
   model::SharedServices Pack(const ServiceSet& services);
   Host& HostOf(const HostId& member);
   void Tell(const ServiceSet& before, const ServiceSet& after);
+  void TellOfEnd(const Service& old);
+  void TellOfChange(const Service* old, const Service& service);
 
   Hooks hooks_;
   LookupMap<std::string, std::weak_ptr<const ServiceSet>> shapes_;  // by their bytes
   size_t shapes_in_use_ = 0;                                        // after the last sweep
   const model::SharedServices none_ = Pack({});
   model::ServiceCounts counts_;
+  model::ServiceCounts problems_;
+  absl::btree_map<std::string, TimePoint> retired_;  // when each service was retired
   absl::btree_map<HostId, Host> hosts_;
   DeadlineHeap<HostId> deadlines_;
   uint64_t version_ = 1;

@@ -32,12 +32,13 @@ void SetPublisher::SendSet() {
     for (Service& each : set) {
       each.weight = 0;
       each.listing = model::Listing::kExpires;
+      each.condition = {};
     }
   }
   if (!payload_.empty() && set == sent_) return;
   // Rounded up to a millisecond, so that all ages grow alike from one set to the next.
   const TimePoint now = TimePoint::FromMicros((runtime::MonotonicNow().micros() / 1000 + 1) * 1000);
-  const bool all_can_patch = level >= std::max(LevelOf(set), LevelOf(sent_));
+  const bool all_can_patch = level >= std::max(LevelOf(set), LevelOf(sent_)) && CanBePatched(set);
   std::string change =
       payload_.empty() || !all_can_patch ? "" : EncodeServiceChange(sent_, sent_at_, set, now);
   payload_ = EncodeServices(set, now);

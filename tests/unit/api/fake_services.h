@@ -109,6 +109,11 @@ class FakeServices : public ServiceDirectory {
     }
     return absl::NotFoundError("this host has no service '" + key.name + "'");
   }
+  absl::Status Retire(const std::string& name) override {
+    if (refusal.ok()) retired_now.push_back(name);
+    return refusal;
+  }
+  std::vector<std::string> retired() const override { return retired_now; }
   absl::Status SetMaintenanceOfAll(const std::optional<std::string>&) override { return refusal; }
   std::vector<ServiceKey> KeysInMaintenance() const override { return {}; }
 
@@ -118,6 +123,7 @@ class FakeServices : public ServiceDirectory {
   mutable model::ServiceCounts counted;
   uint64_t version_now = 0;
   std::vector<KeptServer> kept_now;
+  std::vector<std::string> retired_now;
   absl::Status refusal;  // of the next orders
 
  private:

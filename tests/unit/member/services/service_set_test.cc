@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/user_event.h"
@@ -53,6 +54,46 @@ TEST(ServiceSetTest, TheLargestSetFitsAnEvent) {
   EXPECT_TRUE(DecodeServices(bytes, kNow));
   set.push_back(Web(1));
   EXPECT_FALSE(DecodeServices(EncodeServices(set, kNow), kNow)) << "65 services";
+}
+
+Service Down(uint16_t port, model::Listing listing, model::Condition condition) {
+  Service service = Web(port);
+  service.status = ServiceStatus::kDown;
+  service.listing = listing;
+  service.condition = condition;
+  return service;
+}
+
+// 1.0.0 preserves this byte, and takes a down instance for failing unless it is 0.
+TEST(ServiceSetTest, TheListingByteHasThePhaseAndTheCrashes) {
+  using enum model::Phase;
+  constexpr auto kStays = model::Listing::kStays;
+  Service recovered = Web(80);
+  recovered.condition = {.crashes = 4, .has_inferred_crashes = true};
+  const std::pair<Service, char> cases[] = {
+      {Down(80, kStays, {}), 0x01},
+      {Down(80, kStays, {.phase = kStarting}), 0x03},
+      {Down(80, kStays, {.phase = kStopped}), 0x04},
+      {Down(80, kStays, {.phase = kBroken, .crashes = 3}), 0x35},
+      {Down(80, kStays, {.phase = kBroken, .is_overdue = true}), 0x06},
+      {Down(80, kStays, {.phase = kStopped, .is_overdue = true}), 0x07},
+      {recovered, 0x48}};
+  for (const auto& [service, byte] : cases) {
+    const std::string bytes = EncodeServices({service}, kNow);
+    EXPECT_EQ(bytes.back(), byte);
+    EXPECT_EQ(DecodeServices(bytes, kNow), ServiceSet{service});
+    EXPECT_TRUE(CanBePatched({service}));
+  }
+}
+
+TEST(ServiceSetTest, ThePhaseOfAnEndedInstanceFollowsWhatOlderAgentsRead) {
+  ServiceSet set = {Down(80, model::Listing::kExpires, {.phase = model::Phase::kStopped}), Web(81)};
+  const std::string bytes = EncodeServices(set, kNow);
+  EXPECT_EQ(DecodeServices(bytes, kNow), set);
+  EXPECT_FALSE(CanBePatched(set));
+  EXPECT_TRUE(bytes.ends_with(std::string("\0\0\4\0", 4))) << "two listings, and two phases";
+  set[0].condition = {};
+  EXPECT_EQ(DecodeServices(bytes.substr(0, bytes.size() - 2), kNow), set);
 }
 
 TEST(ServiceSetTest, JunkIsRefused) {
