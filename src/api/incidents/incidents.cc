@@ -9,6 +9,8 @@
 
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
+#include "src/model/names.h"
+#include "src/model/phase.h"
 #include "src/model/service_reasons.h"
 
 namespace muster::api {
@@ -16,6 +18,12 @@ namespace {
 
 // Changes within this time can belong together.
 constexpr int64_t kTogetherUs = 5'000'000;
+// An instance that goes down again within this time continues its incident.
+constexpr int64_t kRepeatUs = 60'000'000;
+// So does one that has not been up in between, as during a restart of its host.
+constexpr int64_t kResumeUs = 600'000'000;
+// An incident lists further reasons until its text has this length.
+constexpr size_t kReasonsBytes = 150;
 // Before 0.10.1, events do not say `known`. Then a join so soon after a start is taken for one.
 constexpr int64_t kArrivalUs = 30'000'000;
 
@@ -62,6 +70,14 @@ class Finder {
     bool is_draining = false;
     std::string reason = {};  // why it drains
   };
+  // The latest failure of an instance.
+  struct LastFailure {
+    size_t incident = 0;
+    int64_t last_us = 0;  // when it last began or ended
+    int64_t crashes = 0;  // as in its latest event
+    // The instance is no longer broken, but has neither recovered nor ended.
+    bool is_suspended = false;
+  };
   // Why an incident continues.
   struct Group {
     std::string kind;
@@ -74,6 +90,10 @@ class Finder {
   }
   void TakeMember(const EventAnswer& event, const std::string& type);
   void TakeService(EventAnswer event);
+  // `service` identifies the service on its member.
+  void FailInstance(const EventAnswer& event, const std::string& service);
+  // The instance is not broken. `has_ended`: it has recovered or has been stopped.
+  void EndInstanceFailure(const EventAnswer& event, bool has_ended);
   void TakeSelf(const EventAnswer& event, const std::string& type);
   void Fail(const EventAnswer& event, const std::string& what);
   // The incident, if this agent only shows the change because it hears nobody.
@@ -111,6 +131,9 @@ class Finder {
   std::optional<std::string> stop_reason_;   // why this agent stopped
   // The host and the service behind each entry of Incident::members that is not a plain name.
   std::map<std::string, std::pair<std::string, std::string>> subjects_;
+  // By the id of the instance. An instance can get a new port at each start, so these are also
+  // stored by service, member and reason.
+  std::map<std::string, LastFailure> last_failures_;
   int64_t now_us_ = 0;
 };
 
@@ -273,6 +296,7 @@ void Finder::Started(const EventAnswer& event) {
     if (end == Incident::End::kOpen) end = Incident::End::kUnknown;
   }
   troubles_.clear();
+  last_failures_.clear();
   open_.clear();
   Incident incident;
   const std::string reason = event.reason.value_or("");
@@ -328,32 +352,95 @@ void Finder::TakeService(EventAnswer event) {
   const std::string port = address.substr(std::min(address.rfind(':'), address.size()));
   const std::string program = event.service->name + port + " on ";
   const bool is_member_in_trouble = troubles_.contains(event.member->id);
+  const std::string service = event.service->name + " on " + event.member->id;
   subjects_.try_emplace(program + event.member->name, event.member->name, event.service->name);
   event.member->id.insert(0, program);
   event.member->name.insert(0, program);
   const std::string reason = event.reason.value_or("");
-  // Its agent has started again. The result of the first health check follows.
-  if (event.from == "down" && reason == model::kUnchecked) return;
-  const bool is_drained =
-      event.from == "draining" && !reason.starts_with(model::kApplicationFailed);
+  // An older agent sends no phase.
+  const model::Phase phase = model::ParsePhase(event.service->phase.value_or(""))
+                                 .value_or(model::PhaseOfReason(reason, event.from == "draining"));
+  const model::ReasonKind kind = model::KindOfReason(reason);
+  const auto trouble = troubles_.find(event.member->id);
+  const bool is_failing = trouble != troubles_.end() && trouble->second.failure;
   if (event.type == "service.up") {
+    EndInstanceFailure(event, true);
     Return(event);
   } else if (event.type == "service.draining") {
-    Trouble& trouble = TroubleOf(*event.member);
-    trouble.is_draining = true;
-    trouble.reason = reason;
-  } else if ((reason == kMemberFailed && is_member_in_trouble) || reason == kMemberAway ||
-             reason == kMemberLeft) {
+    EndInstanceFailure(event, true);
+    Trouble& drain = TroubleOf(*event.member);
+    drain.is_draining = true;
+    drain.reason = reason;
+  } else if (phase == model::Phase::kBroken) {
+    FailInstance(event, service);
+  } else if (event.type == model::kInstanceChanged || phase == model::Phase::kStarting) {
+    EndInstanceFailure(event, kind == model::ReasonKind::kRemoved);
+    Return(event);  // ends a drain
+  } else if (phase == model::Phase::kLost && !is_member_in_trouble) {
+    FailInstance(event, service);  // the events of its member are not in this history
+  } else if (phase == model::Phase::kLost || kind == model::ReasonKind::kAwayMember ||
+             kind == model::ReasonKind::kLeftMember) {
     // The member has an incident. An earlier failure of the instance lasts until it is up again.
-    if (reason == kMemberLeft || !TroubleOf(*event.member).failure) EndTrouble(event);
-  } else if (is_drained || reason == kServiceRemoved || reason == "exit code 0" ||
-             reason.starts_with(model::kApplicationStopped)) {
-    EndTrouble(event);
-    Add(event, "stopped", reason);
+    if (kind == model::ReasonKind::kLeftMember || !is_failing) EndTrouble(event);
   } else {
-    if (event.from == "draining") EndTrouble(event);  // the outage does not include the drain
-    Fail(event, "went down");
+    EndInstanceFailure(event, true);
+    EndTrouble(event);
+    // While it is stopped, its health check can report one reason after another.
+    if (is_failing || event.from != "down" || kind == model::ReasonKind::kStoppedApplication) {
+      Add(event, "stopped", reason);
+    }
   }
+}
+
+void Finder::FailInstance(const EventAnswer& event, const std::string& service) {
+  const std::string& id = event.member->id;
+  const std::string why = ExplainIncident(event);
+  const int64_t crashes = event.service->crashes.value_or(0);
+  const auto recent = [this](const std::string& key) -> const LastFailure* {
+    const auto found = last_failures_.find(key);
+    if (found == last_failures_.end()) return nullptr;
+    const LastFailure& last = found->second;
+    return now_us_ - last.last_us < (last.is_suspended ? kResumeUs : kRepeatUs) ? &last : nullptr;
+  };
+  if (!TroubleOf(*event.member).failure) troubles_.erase(id);  // the outage excludes a drain
+  Trouble& trouble = TroubleOf(*event.member);
+  const LastFailure* const last = trouble.failure ? &last_failures_[id] : recent(id);
+  // The first crash can follow a failed health check of the same outage.
+  const bool has_crashed_again = last != nullptr && last->crashes > 0 && crashes > last->crashes;
+  const bool is_new_outage =
+      has_crashed_again || (!trouble.failure && (last == nullptr || !last->is_suspended));
+  if (!trouble.failure) {
+    const LastFailure* const earlier = last != nullptr ? last : recent(service + why);
+    trouble.failure =
+        earlier != nullptr ? earlier->incident : Find("went down" + why, now_us_, "went down", why);
+  }
+  Incident& incident = found_[*trouble.failure];
+  incident.end = Incident::End::kOpen;
+  incident.is_failure = true;
+  AddOnce(event.member->name, &incident.members);
+  AddOnce(event.member->name, &incident.missing);
+  last_failures_[id] = last_failures_[service + why] = {*trouble.failure, now_us_, crashes};
+  if (!is_new_outage) return;
+  ++incident.outages;
+  if (incident.why.find(why) == std::string::npos && incident.why.size() < kReasonsBytes) {
+    incident.why += "; " + why;
+  }
+}
+
+void Finder::EndInstanceFailure(const EventAnswer& event, bool has_ended) {
+  const auto found = last_failures_.find(event.member->id);
+  if (found == last_failures_.end()) return;
+  LastFailure& last = found->second;
+  const auto trouble = troubles_.find(event.member->id);
+  if (trouble != troubles_.end() && trouble->second.failure) {
+    EndTrouble(event);
+  } else if (!has_ended || !last.is_suspended || now_us_ - last.last_us >= kResumeUs) {
+    return;
+  } else if (found_[last.incident].end == Incident::End::kKnown) {
+    End(last.incident, now_us_);
+  }
+  last.last_us = now_us_;
+  last.is_suspended = !has_ended;
 }
 
 void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
@@ -388,7 +475,7 @@ void Finder::Take(const EventAnswer& event) {
   now_us_ = ParseTime(event.time).value_or(now_us_);
   if (event.type.starts_with("member.") || event.type == "conflict") {
     if (event.member) TakeMember(event, event.type);
-  } else if (event.type.starts_with("service.")) {
+  } else if (event.type.starts_with("service.") || event.type == model::kInstanceChanged) {
     if (event.member && event.service) TakeService(event);
   } else {
     if (event.member) {
@@ -417,6 +504,9 @@ std::vector<Incident> Finder::Finish() {
       if (!service.empty()) incident.services.insert(service);
     }
     if (incident.missing.size() == incident.members.size()) incident.missing.clear();
+    if (incident.outages > incident.members.size()) {
+      incident.what += " " + std::to_string(incident.outages) + " times";
+    }
     if (incident.what != "failed" || incident.members.size() == 1) continue;
     incident.what = "failed together";
 

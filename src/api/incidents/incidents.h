@@ -32,6 +32,7 @@ struct Incident {
   std::vector<std::string> by;    // members that noticed it
   bool is_failure = false;        // a member or an instance failed, or this agent had a fault
   std::set<std::string> hosts, services;  // the plain names behind `members`
+  size_t outages = 0;  // of instances; more than `members` if some went down repeatedly
 };
 
 // Finds the incidents in the changes of a history, in order. `cluster_size` is the number of all

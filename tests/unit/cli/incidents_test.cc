@@ -66,6 +66,30 @@ class Incidents : public testing::Test {
   std::vector<api::EventAnswer> events_;
 };
 
+TEST_F(Incidents, ACrashLoopIsOneIncidentWithACount) {
+  for (int second = 0; second < 120; second += 40) {
+    ServiceAt(second, "down", "up", "n1", "connection refused");
+    ServiceAt(second + 1, "up", "down", "n1");
+  }
+  ServiceAt(200, "down", "up", "n1", "connection refused");
+  EXPECT_EQ(Found(),
+            "0+81: web:80 on n1 went down 3 times (connection refused)\n"
+            "200+...: web:80 on n1 went down (connection refused)\n");
+}
+
+TEST_F(Incidents, AnInstanceThatIsBrokenAgainAfterAStartPeriodContinuesItsIncident) {
+  const auto change = [this](int second, const char* phase) {
+    ServiceAt(second, "down", "down", "n1", "HTTP status 500");
+    events_.back().type = "instance.changed";
+    events_.back().service->phase = phase;
+  };
+  change(0, "broken");
+  change(100, "starting");
+  EXPECT_EQ(Found(), "0+100: web:80 on n1 went down (HTTP status 500)\n");
+  change(190, "broken");
+  EXPECT_EQ(Found(), "0+...: web:80 on n1 went down (HTTP status 500)\n");
+}
+
 TEST_F(Incidents, ACrashFromTheFirstSignToTheReturn) {
   At(0, "member.suspected", "db-2");
   Fail(4, "db-2", "process gone");
