@@ -224,6 +224,7 @@ std::optional<api::StreamEvent> HistorySearch::Select(std::string_view line) con
                          event->time_us >= query_.since_us && event->time_us <= query_.until_us &&
                          query_.filter.Matches(*event);
   if (!is_wanted) return std::nullopt;
+  api::AddMissingPhase(&*event);
   return event;
 }
 

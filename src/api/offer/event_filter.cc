@@ -8,6 +8,7 @@
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/model/names.h"
+#include "src/model/phase.h"
 
 namespace muster::api {
 namespace {
@@ -93,6 +94,17 @@ std::optional<StreamEvent> ReadStreamEvent(std::string_view text) {
   }
   if (answer->service) event.service = answer->service->name;
   return event;
+}
+
+void AddMissingPhase(StreamEvent* event) {
+  if (event->type != "service.down") return;
+  const std::optional<EventAnswer> answer = ReadAnswer<EventAnswer>(event->data);
+  if (!answer || !answer->service || answer->service->phase || answer->to != "down") return;
+  absl::StatusOr<Json> json = ParseJson(event->data);  // it keeps unknown fields
+  if (!json.ok()) return;
+  (*json)["service"]["phase"] = model::PhaseName(
+      model::PhaseOfReason(answer->reason.value_or(""), answer->from == "draining"));
+  event->data = DumpJson(*json);
 }
 
 }  // namespace muster::api

@@ -64,4 +64,7 @@ std::optional<Sequence> ReadPlace(std::string_view text);
 // Reads the JSON of an event of this agent. Nothing: the text is damaged.
 std::optional<StreamEvent> ReadStreamEvent(std::string_view text);
 
+// Adds the phase to a service.down event that an agent before 1.1.0 has stored.
+void AddMissingPhase(StreamEvent* event);
+
 }  // namespace muster::api

@@ -137,11 +137,14 @@ EventAnswer EventShape(const Backend& backend, StoreEvent event, const std::stri
 EventAnswer EventShape(const Backend& backend, const ServiceChange& change) {
   const ServiceInstance& service = change.instance;
   EventAnswer answer;
-  answer.type = model::EventTypeOf(service.status);
+  answer.type =
+      change.is_only_condition ? model::kInstanceChanged : model::EventTypeOf(service.status);
   answer.member = MemberOf(backend, service.member);
   answer.service =
       EventService{service.name, ServiceAddress(backend, service).ToString(), service.tags};
-  if (IsFailing(service)) answer.service->failing = true;
+  if (service.is_failing()) answer.service->failing = true;
+  if (service.condition.phase) answer.service->phase = model::PhaseName(*service.condition.phase);
+  if (service.condition.crashes != 0) answer.service->crashes = service.condition.crashes;
   answer.from = change.before ? ServiceStatusName(*change.before) : "";
   answer.to = ServiceStatusName(service.status);
   answer.reason = service.reason;

@@ -247,10 +247,6 @@ RowAnswer RowShape(const Backend& backend, const store::PresenceRow& row) {
   return answer;
 }
 
-bool IsFailing(const ServiceInstance& service) {
-  return service.listing != model::Listing::kExpires && service.reason != model::kUnchecked;
-}
-
 Address ServiceAddress(const Backend& backend, const ServiceInstance& service) {
   const std::optional<core::MemberView> view = backend.Find(service.member);
   if (view) return service.At(view->attributes().address);
@@ -271,7 +267,12 @@ ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& servic
   answer.reason = service.reason;
   answer.since = FormatTime(backend.ToUnixMicros(service.since));
   answer.tags = service.tags;
-  if (IsFailing(service)) answer.failing = true;
+  if (service.is_failing()) answer.failing = true;
+  const model::Condition& condition = service.condition;
+  if (condition.phase) answer.phase = model::PhaseName(*condition.phase);
+  if (condition.crashes != 0) answer.crashes = condition.crashes;
+  if (condition.has_inferred_crashes) answer.crashes_inferred = true;
+  if (service.listing == model::Listing::kDelisted) answer.delisted = true;
   if (service.weight != 0) answer.weight = service.weight;
   if (std::string zone = ZoneOfMember(backend, service.member); !zone.empty())
     answer.zone = std::move(zone);

@@ -52,8 +52,6 @@ MemberStatus StatusOf(const Backend& backend, const HostId& id);
 
 // Services in words and in JSON.
 
-// Whether the instance is down because of a fault of its own: the JSON field `failing`.
-bool IsFailing(const ServiceInstance& service);
 // The address of a program: that of its member, with this port. Unset if there is no such member.
 Address ServiceAddress(const Backend& backend, const ServiceInstance& service);
 // Empty if the member has no zone, or is unknown.

@@ -211,6 +211,19 @@ void AddServices(const Backend& backend, Families* families) {
                     {{"service", name}, {"status", ServiceStatusName(status)}});
     }
   }
+  families->Gauge("muster_service_problems",
+                  "Instances that need attention, by problem; only for services that have any.");
+  for (const auto& [name, numbers] : WithFewNames(backend.services()->problems())) {
+    for (size_t i = 0; i < model::kProblemNames.size(); ++i) {
+      families->Add(uint64_t{numbers[i]},
+                    {{"service", name}, {"problem", model::kProblemNames[i]}});
+    }
+  }
+  families->Gauge("muster_service_retired",
+                  "1 for an hour after a service was retired on this host, or until it is up.");
+  for (const std::string& name : backend.services()->retired()) {
+    families->Add(uint64_t{1}, {{"service", name}});
+  }
 }
 
 void AddEvents(const EventCounts& events, Families* families) {

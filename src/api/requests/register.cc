@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -136,6 +137,16 @@ absl::Status TakeDeregisterAfter(const ServiceRequest& request, bool is_held, Or
                R"(use a value such as "30m", or "" to keep the instance registered)");
 }
 
+absl::Status TakeHolderFlags(const RequestTarget& target, bool holds, Order* order) {
+  MUSTER_ASSIGN_OR_RETURN(const bool is_crash, target.Flag("crash"));
+  MUSTER_ASSIGN_OR_RETURN(order->is_overdue, target.Flag("overdue"));
+  if (holds || target.Find("crash") != nullptr) order->announces_stop = is_crash;
+  if (holds || order->is_held || !(is_crash || order->is_overdue)) return absl::OkStatus();
+  return Error(errors::kBadParameter,
+               absl::StrCat(is_crash ? "crash" : "overdue", "=1 applies only to a held service"),
+               "add hold=1, or remove this parameter");
+}
+
 // What the request leaves out stays as it is.
 absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
   if (request.tags) {
@@ -195,6 +206,7 @@ absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& 
   if (holds) attributes = {.ip = order.ip, .every = order.every};
   MUSTER_RETURN_IF_ERROR(TakeRequest(request, &order));
   MUSTER_RETURN_IF_ERROR(TakeDeregisterAfter(request, holds || order.is_held, &order));
+  MUSTER_RETURN_IF_ERROR(TakeHolderFlags(call.target(), holds, &order));
   return order;
 }
 
@@ -206,8 +218,7 @@ bool ChangesHeldService(const std::optional<Order>& before, const Order& after) 
          (!after.check.empty() && before->check != after.check);
 }
 
-// The answer about a service of this host: a line of JSON.
-Reply AnswerFor(const Backend& backend, const Order& order) {
+ServiceAnswer OwnServiceShape(const Backend& backend, const Order& order) {
   // If the directory does not list it yet.
   ServiceInstance shown = order.ToInstance(backend.now(), backend.self());
   if (!order.check.empty()) shown.status = ServiceStatus::kDown;
@@ -216,7 +227,49 @@ Reply AnswerFor(const Backend& backend, const Order& order) {
       if (service.key() == order.key()) shown = service;
     }
   }
-  return MakeReply(ServiceShape(backend, shown));
+  return ServiceShape(backend, shown);
+}
+
+// The answer about a service of this host: a line of JSON.
+Reply AnswerFor(const Backend& backend, const Order& order) {
+  return MakeReply(OwnServiceShape(backend, order));
+}
+
+// After its maintenance, an instance drains until its next health check has ended. Callers expect
+// the result in the response, so this waits for it, but at most `left`.
+Outcome WhenChecked(Call& call, const Backend& backend, const std::function<Reply()>& reply,
+                    Duration left = Duration::Seconds(1)) {
+  constexpr Duration kStep = Duration::Millis(10);
+  const ServiceDirectory& directory = *backend.services();
+  const SharedServices own = directory.of(backend.self());
+  const auto awaits_check = [&directory](const ServiceInstance& each) {
+    return directory.FindOrder(each.key()).value_or(Order()).awaits_check;
+  };
+  if (call.request().method != "DELETE" || left < kStep || own == nullptr ||
+      std::ranges::none_of(own->shape(), awaits_check)) {
+    return reply();
+  }
+  call.SetDeadline(kStep, [&call, &backend, reply, left = left - kStep] {
+    return WhenChecked(call, backend, reply, left);
+  });
+  return kLater;
+}
+
+// After a stall, the agent can notice a disconnect before it has read the report that the holder
+// sent earlier on another connection. If that would turn a planned stop into a crash, this first
+// lets the server run for a few iterations, in which it accepts and reads such connections.
+void ReleaseHolder(Context& context, const ServiceKey& key, ServiceDirectory::Holder holder,
+                   int iterations = 5) {
+  if (context.stopping) return;
+  ServiceDirectory& directory = *context.backend.services();
+  const std::optional<Order> order = directory.FindOrder(key);
+  const bool would_crash = order && (order->announces_stop || !order->check.empty()) &&
+                           order->status != ServiceStatus::kDraining &&
+                           model::KindOfReason(order->reason) == model::ReasonKind::kOther;
+  if (!would_crash || iterations == 0) return directory.Release(key, holder);
+  context.After(Duration::Millis(1), [&context, key, holder, iterations] {
+    ReleaseHolder(context, key, holder, iterations - 1);
+  });
 }
 
 // The service lives until the client goes. A server that stops says nothing about its clients: they
@@ -227,9 +280,8 @@ Outcome Hold(Context& context, Call& call, const Order& order, ServiceDirectory:
     const auto alive = weak.lock();
     if (alive == nullptr) return;
     // From a timer, because this runs inside the HTTP server.
-    alive->After(Duration::Zero(), [owner = alive.get(), key, holder] {
-      if (!owner->stopping) owner->backend.services()->Release(key, holder);
-    });
+    alive->After(Duration::Zero(),
+                 [owner = alive.get(), key, holder] { ReleaseHolder(*owner, key, holder); });
   });
   const Stream::Kind kind = wants_notices ? Stream::Kind::kHoldWithNotices : Stream::Kind::kHold;
   const auto stream = std::make_shared<Stream>(kind, &context.holds, call.exchange());
@@ -278,20 +330,25 @@ Outcome SetMaintenance(Context& context, Call& call) {
   if (reason) maintenance = {*reason, !refusal};
   MUSTER_RETURN_IF_ERROR(directory.SetMaintenance(key, maintenance));
   order.status = ServiceStatus::kDown;  // if no list has it
-  return call.WhenSaved(Stored::kServices,
-                        [reply = AnswerFor(context.backend, order)] { return reply; });
+  return call.WhenSaved(Stored::kServices, [&call, &backend = context.backend, order] {
+    return WhenChecked(call, backend, [&backend, order] { return AnswerFor(backend, order); });
+  });
 }
 
 Outcome SetMaintenanceOfAll(Context& context, Call& call) {
   const Backend& backend = context.backend;
   MUSTER_ASSIGN_OR_RETURN(const auto reason, ReasonOfMaintenance(call.request()));
   MUSTER_RETURN_IF_ERROR(backend.services()->SetMaintenanceOfAll(reason));
-  OwnServicesAnswer answer;
-  if (const SharedServices own = backend.services()->of(backend.self())) {
-    for (const ServiceInstance& service : own->Unpack())
-      answer.services.push_back(ServiceShape(backend, service));
-  }
-  return call.WhenSaved(Stored::kServices, [reply = MakeReply(answer)] { return reply; });
+  const auto reply = [&backend] {
+    OwnServicesAnswer answer;
+    if (const SharedServices own = backend.services()->of(backend.self())) {
+      for (const ServiceInstance& service : own->Unpack())
+        answer.services.push_back(ServiceShape(backend, service));
+    }
+    return MakeReply(answer);
+  };
+  return call.WhenSaved(Stored::kServices,
+                        [&call, &backend, reply] { return WhenChecked(call, backend, reply); });
 }
 
 Outcome RemoveService(Context& context, Call& call) {
@@ -299,10 +356,16 @@ Outcome RemoveService(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const ServiceKey key,
                           FindSubject(directory, call, call.target().Find("address"), true));
   const Order order = directory.FindOrder(key).value_or(Order(key));
-  const Reply removed = AnswerFor(context.backend, order);
+  ServiceAnswer removed = OwnServiceShape(context.backend, order);
   const absl::Status done = directory.Remove(key);
   if (!done.ok()) return MakeError(done);
-  return call.WhenSaved(Stored::kServices, [removed] { return removed; });
+  if (std::ranges::count(directory.retired(), key.name) > 0) removed.retired = true;
+  return call.WhenSaved(Stored::kServices, [reply = MakeReply(removed)] { return reply; });
+}
+
+Outcome RetireService(Context& context, Call& call) {
+  MUSTER_RETURN_IF_ERROR(context.backend.services()->Retire(call.subject()));
+  return MakeReply(RetireAnswer{call.subject()});
 }
 
 }  // namespace muster::api

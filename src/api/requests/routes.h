@@ -92,6 +92,7 @@ Outcome ListOwners(Context& context, Call& call);
 // register.cc
 Outcome PutService(Context& context, Call& call);
 Outcome RemoveService(Context& context, Call& call);
+Outcome RetireService(Context& context, Call& call);
 Outcome SetMaintenance(Context& context, Call& call);
 Outcome SetMaintenanceOfAll(Context& context, Call& call);
 

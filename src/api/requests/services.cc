@@ -75,6 +75,7 @@ struct ServiceFormat {
   bool lists_kept;           // among the others, so they count for "near first"
   bool lists_once = false;   // see TargetSurvey
   bool only_usable = false;  // see UsableSurvey
+  bool lists_lost = false;   // also the instances that have been lost for over ten minutes
 };
 
 // What an answer says besides the services.
@@ -129,12 +130,14 @@ Reply ReplyForPrometheus(const ServicesAnswer& frame, ItemList& items) {
 }
 
 constexpr ServiceFormat kForUsers = {"services", ToJson<ServiceAnswer>, ReplyForUsers, false};
+constexpr ServiceFormat kWithLost = {
+    "lost", ToJson<ServiceAnswer>, ReplyForUsers, false, false, false, true};
 constexpr ServiceFormat kOnlyUsable = {
     "usable", ToJson<ServiceAnswer>, ReplyWithUsable, true, false, true};
 constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape,
                                           ReplyForPrometheus<PrometheusShape>, true};
-constexpr ServiceFormat kWithStatus = {"prometheus", ShapeWithStatus,
-                                       ReplyForPrometheus<ShapeWithStatus>, true, true};
+constexpr ServiceFormat kWithStatus = {
+    "prometheus", ShapeWithStatus, ReplyForPrometheus<ShapeWithStatus>, true, true, false, true};
 
 // Finds out which services stay near, before a list is written. A step looks at one service.
 class NearSurvey {
@@ -192,7 +195,7 @@ class TargetSurvey {
     if (!filter.MatchesButForStatus(service_) || (near != nullptr && !near->Admits(service_)))
       return true;
     const std::optional<core::MemberView> member = backend_.Find(service_.member);
-    if (!member || member->state == wire::State::kLeft ||
+    if (!member || member->has_left() ||
         !Claim(service_.name, service_.At(member->attributes().address).ToString(),
                {RankOf(service_.status, member->state), service_.since, place})) {
       hidden_[place.set].push_back(place.index);
@@ -428,11 +431,12 @@ class ServiceListEditor : public Editor {
     const auto targets = format_.lists_once ? std::make_shared<TargetSurvey>(backend_) : nullptr;
     const auto usable =
         format_.only_usable ? std::make_shared<UsableSurvey>(backend_, kept_) : nullptr;
+    const ServiceDirectory& services = *backend_.services();
     last_->work = ServiceListWork{backend_,
                                   format_,
                                   filter_,
                                   PieceWriter(kept_),
-                                  backend_.services()->all(),
+                                  format_.lists_lost ? services.all_with_lost() : services.all(),
                                   std::move(frame),
                                   news.value(),
                                   clock,
@@ -500,7 +504,10 @@ Reply FilterError(const absl::Status& status) {
 Outcome ListServices(Context& context, Call& call) {
   const absl::StatusOr<bool> usable = call.target().Flag("usable");
   if (!usable.ok()) return MakeError(usable.status());
-  const auto topic = FindTopic(context, call.target(), *usable ? kOnlyUsable : kForUsers);
+  const absl::StatusOr<bool> lost = call.target().Flag("lost");
+  if (!lost.ok()) return MakeError(lost.status());
+  const ServiceFormat& format = *usable ? kOnlyUsable : *lost ? kWithLost : kForUsers;
+  const auto topic = FindTopic(context, call.target(), format);
   if (!topic.ok()) return FilterError(topic.status());
   return *usable ? ReadUsable(context, call, *topic) : call.Read(*topic);
 }
