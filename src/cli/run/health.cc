@@ -41,7 +41,7 @@ void Health::Close() {
 }
 
 void Health::Take(const runtime::CheckResult& result) {
-  if (!has_answered_ && !result.is_well()) return WarnOfSilence(result);
+  if (!has_answered_ && !result.is_well()) return TakeEarlyFailure(result);
   // The reason can change while the instance stays down.
   if (result.is_well() == is_well_) {
     if (!is_well_) changed_(result.reason);
@@ -50,10 +50,21 @@ void Health::Take(const runtime::CheckResult& result) {
   is_well_ = result.is_well();
   if (!is_well_) {
     Warn(plan_->service + " is down: " + result.reason, FindCause(result), result);
-  } else if (has_answered_ || has_warned_) {
+  } else if (has_answered_ || has_warned_ || is_overdue_) {
     output_->Talk(plan_->service + " is up");
   }
   has_answered_ = true;
+  changed_(result.reason);
+}
+
+void Health::TakeEarlyFailure(const runtime::CheckResult& result) {
+  WarnOfSilence(result);
+  if (uv_now(loop_) - began_ms_ < static_cast<uint64_t>(plan_->start_period.millis())) return;
+  if (!std::exchange(is_overdue_, true)) {
+    output_->Talk("warning: " + plan_->service + " has not come up within its start period of " +
+                  FormatSpan(plan_->start_period) + ": " + TerminalSafe(result.reason) +
+                  "\n  try: if the program needs longer, increase --start-period");
+  }
   changed_(result.reason);
 }
 

@@ -19,8 +19,9 @@ namespace muster::cli {
 // problems and of their end.
 class Health {
  public:
-  // `changed`: it answers for the first time, or fails, or is well again. `problem` is empty if it
-  // is well. `plan` and `output` must outlive this object.
+  // `changed`: it answers for the first time, or fails, or is well again. Before its first answer,
+  // it fails only after its start period. `problem` is empty if it is well. `plan` and `output`
+  // must outlive this object.
   Health(uv_loop_t* loop, const Plan* plan, Output* output,
          std::function<void(const std::string& problem)> changed);
   Health(const Health&) = delete;
@@ -39,6 +40,7 @@ class Health {
  private:
   void StopCheck();
   void Take(const runtime::CheckResult& result);
+  void TakeEarlyFailure(const runtime::CheckResult& result);
   void WarnOfSilence(const runtime::CheckResult& result);
   Error FindCause(const runtime::CheckResult& result) const;
   void Warn(const std::string& warning, const Error& cause, const runtime::CheckResult& result);
@@ -48,10 +50,12 @@ class Health {
   Output* output_;
   std::function<void(const std::string& problem)> changed_;
   Address where_;
+  const uint64_t began_ms_ = uv_now(loop_);
   uint64_t looked_ms_ = 0;  // when the checks began, or when it last looked for a cause
   runtime::ServiceCheck* check_ = nullptr;  // owned; deleted when it is closed
   bool has_answered_ = false;
   bool has_warned_ = false;
+  bool is_overdue_ = false;
   bool awaits_listener_ = false;  // the warning said that there is none
   bool is_well_ = false;
   bool is_closed_ = false;

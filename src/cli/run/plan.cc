@@ -130,6 +130,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   if (!read.ok()) return Failure(ExitCode::kUsage, Error::Of(read));
   // This command runs the check itself, so the agent must not get its options.
   runtime::CheckOptions check_options = std::exchange(plan.attributes.check_options, {});
+  plan.start_period = std::exchange(plan.attributes.start_period, plan.start_period);
   check_options.ca = member::FromUserFolder(check_options.ca);
   plan.check_text = options.check.empty() ? "tcp" : options.check;
   absl::StatusOr<runtime::CheckTarget> check =

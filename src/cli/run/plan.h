@@ -42,6 +42,7 @@ struct Plan {
   std::string check_text;  // as the user wrote it
   runtime::CheckTarget check;
   Duration every;
+  Duration start_period = model::ServiceAttributes().start_period;
   Duration drain;
   Duration stop_timeout;        // for the processes that outlive the command
   Duration crash_timeout;       // the same, if the command has failed without a stop request

@@ -102,7 +102,8 @@ void Registration::Hold() {
   step_ = Step::kHolding;
   StartPatience();
   told_ = wanted_;
-  const std::string path = path_ + (plan_->ends_with_host ? "?hold=1&notices=1" : "?hold=1");
+  const std::string path = path_ + (plan_->ends_with_host ? "?hold=1&notices=1" : "?hold=1") +
+                           (wanted_->is_overdue ? "&overdue=1" : "");
   const std::string body = RegistrationBody(*plan_, *wanted_);
   hold_ = client_->Send({.method = "PUT",
                          .path = path,
@@ -118,7 +119,10 @@ void Registration::Hold() {
 void Registration::HandleLine(std::string_view line) {
   if (!is_held_) {
     const auto service = api::ReadAnswer<api::ServiceAnswer>(line);
-    if (service && service->reason.starts_with(api::kInMaintenance) && step_ != Step::kEnded) {
+    const model::ReasonKind kind = model::KindOfReason(service ? service->reason : "");
+    const bool is_drained =
+        kind == model::ReasonKind::kMaintenance || kind == model::ReasonKind::kHostMaintenance;
+    if (is_drained && step_ != Step::kEnded) {
       output_->Talk("warning: " + plan_->service + " is draining, because it is in " +
                     TerminalSafe(service->reason));
     }
@@ -135,14 +139,39 @@ void Registration::HandleHeld() {
   patience_.Stop();
   if (std::exchange(has_warned_, false)) output_->Talk(plan_->service + " is registered");
   output_->Detail("the agent at " + url_ + " has registered " + plan_->service);
+  AskForCrashReports();
   // The status can have changed on the way. Before this answer, a change would have registered the
   // service a second time, without this connection.
   Tell();
 }
 
+// From now on, the agent takes it for a crash if this process is killed. This is a request of its
+// own, because older agents reject it, and because a stop cannot be announced before the agent has
+// confirmed the registration.
+void Registration::AskForCrashReports() {
+  api::ServiceRequest request;
+  if (plan_->ip.is_set()) request.address = plan_->ip.IpToString();
+  if (plan_->start_period != model::ServiceAttributes().start_period) {
+    request.start_period = std::to_string(plan_->start_period.millis()) + "ms";
+  }
+  client_->Send({.method = "PUT",
+                 .path = path_ + kUpdate + "&crash=1",
+                 .body = BodyOf(std::move(request)),
+                 .timeout = kAnswerFor,
+                 .done = [](const absl::StatusOr<api::Response>&) {}});
+}
+
 void Registration::HandleLoss(const absl::StatusOr<api::Response>& response,
                               const SentRequest& sent) {
   if (step_ == Step::kEnded) return;
+  // An older agent does not list an application that has never been up, and no agent lets it
+  // replace another registration. That is no reason to stop the application.
+  if (!is_held_ && told_ && told_->is_overdue && IsRefusal(response)) {
+    step_ = Step::kReady;
+    patience_.Stop();
+    if (!wanted_->is_overdue) return Hold();
+    return wanted_.reset();
+  }
   is_held_ = false;
   client_->Cancel(std::exchange(update_, 0));
   const std::optional<Failure> failure = FailureOfAnswer(response, url_, kAnswerFor);
@@ -218,7 +247,8 @@ void Registration::End(const std::string& reason) {
   const Step last = std::exchange(step_, Step::kEnded);
   if (last == Step::kEnded) return;
   patience_.Close();
-  if (!client_ || !(is_held_ || reason.starts_with(model::kApplicationFailed))) return Disconnect();
+  const bool has_failed = model::KindOfReason(reason) == model::ReasonKind::kFailedApplication;
+  if (!client_ || !(is_held_ || has_failed)) return Disconnect();
   client_->Cancel(is_held_ ? update_ : hold_);
   // An instance that the agent does not have is registered now, to make its failure visible.
   const State down = {"down", reason};

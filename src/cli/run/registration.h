@@ -26,8 +26,9 @@ namespace muster::cli {
 class Registration {
  public:
   struct State {
-    std::string status;  // up, draining, down
-    std::string reason;  // why it is down
+    std::string status;       // up, draining, down
+    std::string reason;       // why it is down
+    bool is_overdue = false;  // it has never been up; the agent may decline to list it
     bool operator==(const State&) const = default;
   };
   struct Hooks {
@@ -69,6 +70,7 @@ class Registration {
   void Hold();
   void HandleLine(std::string_view line);
   void HandleHeld();
+  void AskForCrashReports();
   void HandleLoss(const absl::StatusOr<api::Response>& response, const SentRequest& sent);
   void Tell();
   void HandleTold(const absl::StatusOr<api::Response>& response);

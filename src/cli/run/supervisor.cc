@@ -184,8 +184,9 @@ void Supervisor::HandleNotice(const std::string& notice) {
 }
 
 void Supervisor::HandleHealth(const std::string& problem) {
-  registration_.Set(problem.empty() ? Registration::State{"up", ""}
-                                    : Registration::State{"down", problem});
+  registration_.Set(problem.empty()
+                        ? Registration::State{"up", ""}
+                        : Registration::State{"down", problem, !health_.has_answered()});
 }
 
 void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
@@ -292,7 +293,8 @@ const CommandText kRunText = {
     R"(The program is registered as a service on this host when its first health check passes.
 Every member then lists it in 'muster services'. The service is marked 'down' as soon as the program
 exits or its port is closed, or after 3 consecutive health checks fail for another reason. The
-program must stay in the foreground.
+program must stay in the foreground. If it has not passed a check by the end of --start-period, it
+keeps running, and is listed as 'broken' until it does.
 
 Health checks:
   tcp            the port accepts a connection (default)
