@@ -33,26 +33,61 @@ OptionDef ServiceAddressOption(std::string* address) {
 }
 
 struct DeregisterOptions {
-  std::string service;  // NAME:PORT
+  std::string service;  // NAME:PORT; with `retire`, also NAME
   std::string address;
+  bool retire = false;
 };
 
+std::string ServicePath(const std::string& service) {
+  return std::string(kServicesPath) + "/" + api::Client::EscapePath(service);
+}
+
+std::string RetiredLine(const std::string& name) {
+  return TerminalSafe(name) + " is retired, so its absence raises no alert";
+}
+
+Outcome RetireService(Context& context, const DeregisterOptions& options) {
+  const std::string name = options.service.substr(0, options.service.find(':'));
+  if (name != options.service) {
+    const auto removed = Ask<api::ServiceAnswer>(
+        context, "DELETE", WithQuery(ServicePath(options.service), {{"address", options.address}}));
+    // An instance that has ended is listed for only ten minutes.
+    if (!removed.ok() && !removed.failure().Is(errors::kNoSuchService)) {
+      return WithServiceRemedy(removed.failure());
+    }
+    if (removed.ok()) context.output.Talk(TerminalSafe(options.service) + " removed");
+  }
+  const auto answer = Ask<api::RetireAnswer>(context, "POST", ServicePath(name) + "/retire");
+  if (!answer.ok()) return answer.failure();
+  PrintAnswer(context.output, answer->body, answer->service,
+              [&] { context.output.DataLine(RetiredLine(name)); });
+  return ExitCode::kOk;
+}
+
 Outcome RunDeregister(Context& context, const DeregisterOptions& options) {
+  if (options.retire) return RetireService(context, options);
   const std::string& service = options.service;
-  const std::string path = std::string(kServicesPath) + "/" + api::Client::EscapePath(service);
+  const std::string path = ServicePath(service);
   const auto answer =
       Ask<api::ServiceAnswer>(context, "DELETE", WithQuery(path, {{"address", options.address}}));
   if (!answer.ok()) return WithServiceRemedy(answer.failure());
   PrintAnswer(context.output, answer->body, answer->service,
               [&] { context.output.DataLine(TerminalSafe(service) + " removed"); });
+  if (answer->retired) context.output.Talk(RetiredLine(answer->service));
   return ExitCode::kOk;
 }
 
 const CommandText kDeregisterText = {
     "deregister", "NAME:PORT", "remove a local service that was registered through the API",
-    "  muster deregister web:8080\n",
+    R"(  muster deregister web:8080
+  muster deregister web --retire            the service is gone for good
+)",
     R"(If this host has no such service, the exit code is 3. You cannot remove a service that is
 defined in the config file, or one whose program is still running; the exit code is then 1.
+
+The absence of a retired service raises no alert, until one of its instances comes up. Removing the
+last instance retires its service if that instance was stopped or has never been up. Otherwise, add
+--retire, which needs the 'operate' permission and fails if another instance is up.
 )"};
 
 struct MaintenanceOptions {
@@ -148,9 +183,8 @@ Outcome RunMaintenanceOfAll(Context& context, const MaintenanceOptions& options)
 
 Outcome RunMaintenance(Context& context, const MaintenanceOptions& options) {
   if (options.all) return RunMaintenanceOfAll(context, options);
-  const std::string path = WithQuery(
-      std::string(kServicesPath) + "/" + api::Client::EscapePath(options.service) + "/maintenance",
-      {{"address", options.address}});
+  const std::string path =
+      WithQuery(ServicePath(options.service) + "/maintenance", {{"address", options.address}});
   const auto answer = SendMaintenance<api::ServiceAnswer>(context, options, path);
   if (!answer.ok()) {
     Failure failure = WithServiceRemedy(answer.failure());
@@ -170,10 +204,12 @@ Outcome RunMaintenance(Context& context, const MaintenanceOptions& options) {
   });
   if (!options.end) {
     WarnIfLastInstance(context, *answer);
-  } else if (answer->reason.starts_with(api::kAllInMaintenance)) {
+  } else if (model::KindOfReason(answer->reason) == model::ReasonKind::kHostMaintenance) {
     context.output.Talk(
         "warning: all services on this host are still in maintenance; to end that, run: muster "
         "maintenance --all --end");
+  } else if (model::KindOfReason(answer->reason) == model::ReasonKind::kMaintenance) {
+    context.output.Talk("it receives new clients as soon as its health check has passed");
   }
   return ExitCode::kOk;
 }
@@ -188,7 +224,8 @@ const CommandText kMaintenanceText = {
     R"(A service in maintenance has the status 'draining' instead of 'up', so it receives no new
 clients. Maintenance lasts until you run the command with --end, even if the service, the agent or
 the host restarts. If no other instance is up, DNS and load balancers keep using this one, and the
-command prints a warning.
+command prints a warning. After --end, a service that the agent checks keeps draining until a new
+health check has ended.
 
 --all also applies to services that are registered later. The member itself stays alive and ready.
 After --all --end, services that were put into maintenance individually remain in maintenance.
@@ -202,7 +239,10 @@ CommandDef DeregisterCommand() {
   const auto values = std::make_shared<DeregisterOptions>();
   return {kDeregisterText,
           values,
-          {Required("NAME:PORT", &values->service), ServiceAddressOption(&values->address)},
+          {Required("NAME:PORT", &values->service),
+           ServiceAddressOption(&values->address),
+           {"--retire", "", "also retire the service; without a port, only retire it",
+            &values->retire}},
           RunDeregister};
 }
 

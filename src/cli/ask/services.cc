@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/client/client.h"
+#include "src/api/incidents/summary.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
@@ -21,6 +22,7 @@
 #include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
 #include "src/model/names.h"
+#include "src/model/phase.h"
 
 namespace muster::cli {
 namespace {
@@ -74,24 +76,62 @@ std::string SummaryOf(const Services& answer) {
                       ", because too few are up in this host's zone (", zone, ")");
 }
 
+// Only `muster run` and a process that holds its registration can reveal a crash.
+std::string CrashesOf(const Service& service) {
+  if (!service.crashes) return "-";
+  if (*service.crashes == 1) return "crashed once";
+  const bool is_capped = *service.crashes >= model::Condition::kCrashesMax;
+  return absl::StrCat(service.crashes_inferred ? "went down " : "crashed ",
+                      Counted(*service.crashes, "time"), is_capped ? " or more" : "");
+}
+
+Paint PaintOfPhase(const std::string& phase) {
+  return phase == "broken" || phase == "lost" ? Paint::kBad : Paint::kNone;
+}
+
+// The instances that the list at `path` leaves out because their members failed over ten minutes
+// ago. Empty if there are none, or if the agent is too old to know them.
+std::string LostLine(Context& context, const std::string& path) {
+  const auto all =
+      Ask<Services>(context, "GET", path + (path.find('?') == path.npos ? "?" : "&") + "lost=1");
+  if (!all.ok()) return "";
+  std::vector<std::string> names;
+  for (const Service& each : Sorted(all->services)) {
+    if (!each.delisted) continue;
+    names.push_back(absl::StrCat(
+        each.service, each.address.substr(std::min(each.address.rfind(':'), each.address.size())),
+        " on ", each.member.name));
+  }
+  if (names.empty()) return "";
+  return TerminalSafe(
+      absl::StrCat(Counted(std::ssize(names), "more instance"),
+                   " lost on failed members: ", api::ListNames(names, context.output.is_wide())));
+}
+
 Table TableOf(const Context& context, std::span<const Service> rows) {
+  const auto has = [rows](auto field) {
+    return std::ranges::any_of(rows,
+                               [field](const Service& row) { return (row.*field).has_value(); });
+  };
   const bool wide = context.output.is_wide();
-  const bool has_weights =
-      std::ranges::any_of(rows, [](const Service& row) { return row.weight.has_value(); });
   Table table = {"SERVICE",
                  "MEMBER",
                  "ADDRESS",
                  "STATUS",
+                 {"PHASE", has(&Service::phase)},
                  "SINCE",
+                 {"RECENTLY", has(&Service::crashes)},
                  {"REASON", wide},
-                 {"WEIGHT", wide && has_weights},
+                 {"WEIGHT", wide && has(&Service::weight)},
                  "TAGS"};
   for (const Service& row : rows) {
     table.AddRow({row.service,
                   row.member.name,
                   row.address,
                   {row.status, PaintOfService(row.status)},
+                  {row.phase.value_or("-"), PaintOfPhase(row.phase.value_or(""))},
                   FormatSince(row.since, context.clock.UnixMicros()),
+                  {CrashesOf(row), row.crashes ? Paint::kWarning : Paint::kNone},
                   row.reason.empty() ? "-" : row.reason,
                   row.weight ? std::to_string(*row.weight) : "-",
                   FormatTags(row.tags)});
@@ -99,7 +139,7 @@ Table TableOf(const Context& context, std::span<const Service> rows) {
   return table;
 }
 
-void PrintServices(Context& context, const Answer<Services>& answer) {
+void PrintServices(Context& context, const std::string& path, const Answer<Services>& answer) {
   Output& output = context.output;
   const std::vector<Service> rows = Sorted(answer.services);
   // The addresses, or each name once.
@@ -109,7 +149,9 @@ void PrintServices(Context& context, const Answer<Services>& answer) {
     return printed.insert(word).second ? std::optional(word) : std::nullopt;
   };
   PrintList(output, answer.body, rows, word_of, [&] {
-    output.Data(TableOf(context, rows).Render(output, SummaryOf(answer), Table::Fit::kList));
+    std::string summary = SummaryOf(answer);
+    if (const std::string lost = LostLine(context, path); !lost.empty()) summary += "\n" + lost;
+    output.Data(TableOf(context, rows).Render(output, summary, Table::Fit::kList));
   });
 }
 
@@ -120,8 +162,8 @@ std::set<std::string> LinesOf(const Services& services) {
 }
 
 // Prints the list again, or only what changed if each line speaks for itself.
-void PrintServicesChange(Context& context, const std::set<std::string>& before,
-                         const Answer<Services>& now) {
+void PrintServicesChange(Context& context, const std::string& path,
+                         const std::set<std::string>& before, const Answer<Services>& now) {
   Output& output = context.output;
   if (output.format() == Format::kJsonl) {
     for (const Service& service : now.services) {
@@ -129,7 +171,7 @@ void PrintServicesChange(Context& context, const std::set<std::string>& before,
     }
   } else if (LinesOf(now) != before) {
     if (output.format() != Format::kJson) output.Data("\n");
-    PrintServices(context, now);
+    PrintServices(context, path, now);
   }
 }
 
@@ -137,15 +179,17 @@ Outcome WatchServices(Context& context, const std::string& path) {
   Output& output = context.output;
   if (!output.is_table() || !output.is_terminal()) {
     return WatchInLines<Services>(context, path, [&](const auto& now, const Services* before) {
-      if (before == nullptr) return PrintServices(context, now);
-      PrintServicesChange(context, LinesOf(*before), now);
+      if (before == nullptr) return PrintServices(context, path, now);
+      PrintServicesChange(context, path, LinesOf(*before), now);
     });
   }
   return WatchOnTerminal<Services>(context, path, [&](const Services& now) {
     const auto table = [&, rows = Sorted(now.services)](size_t shown) {
       return TableOf(context, std::span(rows).first(shown)).Render(output, "", Table::Fit::kScreen);
     };
-    return WatchScreen{SummaryOf(now), "instance", now.services.size(), table};
+    const std::string lost = LostLine(context, path);
+    return WatchScreen{SummaryOf(now) + (lost.empty() ? "" : "; ") + lost, "instance",
+                       now.services.size(), table};
   });
 }
 
@@ -191,7 +235,7 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   if (options.count) {
     output.DataLine(std::to_string(count));
   } else {
-    PrintServices(context, *services);
+    PrintServices(context, path, *services);
   }
   if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
@@ -215,6 +259,12 @@ has one of these statuses:
   draining   it responds, but is about to stop or is in maintenance; send it no new clients
   down       it fails its health check, has exited, or its host is gone
   unknown    its host runs a later version, and reports a status that this agent does not know
+
+An instance that is down also has a phase, which says whether you need to act:
+  starting   it has not passed its health check yet, and is within its start period
+  stopped    it was stopped on purpose, is in maintenance, or its host is away or has left
+  broken     it fails its health check or has crashed
+  lost       its host has failed
 
 -o name prints each name once. -o address prints only the instances that are up, unless you use
 --status. -o wide adds the reason for the status, and the weight if any instance has one.

@@ -24,6 +24,7 @@ struct VersionedFeature {
 // The newest come first.
 std::vector<VersionedFeature> VersionedFeatures() {
   std::vector<VersionedFeature> all = {
+      {"/v1/services/", "/retire", "deregister --retire", "1.1.0"},
       {"/v1/", "negation=", "... --tag KEY!=VALUE or !KEY", "0.14.0"},
       // The usual remedy would apply the new name without the choice.
       {"/v1/restart", "cluster_data=", "restart --cluster-data", "0.13.0",
