@@ -22,8 +22,8 @@ constexpr int64_t kTogetherUs = 5'000'000;
 constexpr int64_t kRepeatUs = 60'000'000;
 // So does one that has not been up in between, as during a restart of its host.
 constexpr int64_t kResumeUs = 600'000'000;
-// An incident lists further reasons until its text has this length.
-constexpr size_t kReasonsBytes = 150;
+// An incident of repeated outages names this many different reasons.
+constexpr size_t kReasonsMax = 3;
 // Before 0.10.1, events do not say `known`. Then a join so soon after a start is taken for one.
 constexpr int64_t kArrivalUs = 30'000'000;
 
@@ -82,6 +82,7 @@ class Finder {
   struct Group {
     std::string kind;
     int64_t last_us = 0;
+    std::set<std::string> reasons = {};  // of its outages
   };
 
   // Begins now, unless the member is in trouble already.
@@ -422,7 +423,8 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
   last_failures_[id] = last_failures_[service + why] = {*trouble.failure, now_us_, crashes};
   if (!is_new_outage) return;
   ++incident.outages;
-  if (incident.why.find(why) == std::string::npos && incident.why.size() < kReasonsBytes) {
+  std::set<std::string>& reasons = groups_[*trouble.failure].reasons;
+  if (reasons.size() < kReasonsMax && reasons.insert(why).second && reasons.size() > 1) {
     incident.why += "; " + why;
   }
 }
