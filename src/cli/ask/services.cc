@@ -14,6 +14,7 @@
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
+#include "src/base/older_errors.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/filter_warnings.h"
@@ -89,23 +90,20 @@ Paint PaintOfPhase(const std::string& phase) {
   return phase == "broken" || phase == "lost" ? Paint::kBad : Paint::kNone;
 }
 
-// The instances that the list at `path` leaves out because their members failed over ten minutes
-// ago. Empty if there are none, or if the agent is too old to know them.
-std::string LostLine(Context& context, const std::string& path) {
-  const auto all =
-      Ask<Services>(context, "GET", path + (path.find('?') == path.npos ? "?" : "&") + "lost=1");
-  if (!all.ok()) return "";
+// Removes the instances whose members failed over ten minutes ago, and returns a line about them.
+std::string TakeLost(const Output& output, Services* answer) {
   std::vector<std::string> names;
-  for (const Service& each : Sorted(all->services)) {
+  for (const Service& each : Sorted(answer->services)) {
     if (!each.delisted) continue;
-    names.push_back(absl::StrCat(
-        each.service, each.address.substr(std::min(each.address.rfind(':'), each.address.size())),
-        " on ", each.member.name));
+    const size_t colon = std::min(each.address.rfind(':'), each.address.size());
+    names.push_back(
+        absl::StrCat(each.service, each.address.substr(colon), " on ", each.member.name));
   }
   if (names.empty()) return "";
+  std::erase_if(answer->services, [](const Service& each) { return each.delisted.has_value(); });
   return TerminalSafe(
       absl::StrCat(Counted(std::ssize(names), "more instance"),
-                   " lost on failed members: ", api::ListNames(names, context.output.is_wide())));
+                   " lost on failed members: ", api::ListNames(names, output.is_wide())));
 }
 
 Table TableOf(const Context& context, std::span<const Service> rows) {
@@ -139,8 +137,9 @@ Table TableOf(const Context& context, std::span<const Service> rows) {
   return table;
 }
 
-void PrintServices(Context& context, const std::string& path, const Answer<Services>& answer) {
+void PrintServices(Context& context, Answer<Services> answer) {
   Output& output = context.output;
+  const std::string lost = TakeLost(output, &answer);
   const std::vector<Service> rows = Sorted(answer.services);
   // The addresses, or each name once.
   std::set<std::string> printed;
@@ -149,8 +148,7 @@ void PrintServices(Context& context, const std::string& path, const Answer<Servi
     return printed.insert(word).second ? std::optional(word) : std::nullopt;
   };
   PrintList(output, answer.body, rows, word_of, [&] {
-    std::string summary = SummaryOf(answer);
-    if (const std::string lost = LostLine(context, path); !lost.empty()) summary += "\n" + lost;
+    const std::string summary = SummaryOf(answer) + (lost.empty() ? "" : "\n") + lost;
     output.Data(TableOf(context, rows).Render(output, summary, Table::Fit::kList));
   });
 }
@@ -162,8 +160,8 @@ std::set<std::string> LinesOf(const Services& services) {
 }
 
 // Prints the list again, or only what changed if each line speaks for itself.
-void PrintServicesChange(Context& context, const std::string& path,
-                         const std::set<std::string>& before, const Answer<Services>& now) {
+void PrintServicesChange(Context& context, const std::set<std::string>& before,
+                         const Answer<Services>& now) {
   Output& output = context.output;
   if (output.format() == Format::kJsonl) {
     for (const Service& service : now.services) {
@@ -171,7 +169,7 @@ void PrintServicesChange(Context& context, const std::string& path,
     }
   } else if (LinesOf(now) != before) {
     if (output.format() != Format::kJson) output.Data("\n");
-    PrintServices(context, path, now);
+    PrintServices(context, now);
   }
 }
 
@@ -179,15 +177,15 @@ Outcome WatchServices(Context& context, const std::string& path) {
   Output& output = context.output;
   if (!output.is_table() || !output.is_terminal()) {
     return WatchInLines<Services>(context, path, [&](const auto& now, const Services* before) {
-      if (before == nullptr) return PrintServices(context, path, now);
-      PrintServicesChange(context, path, LinesOf(*before), now);
+      if (before == nullptr) return PrintServices(context, now);
+      PrintServicesChange(context, LinesOf(*before), now);
     });
   }
-  return WatchOnTerminal<Services>(context, path, [&](const Services& now) {
+  return WatchOnTerminal<Services>(context, path, [&](Services now) {
+    const std::string lost = TakeLost(output, &now);
     const auto table = [&, rows = Sorted(now.services)](size_t shown) {
       return TableOf(context, std::span(rows).first(shown)).Render(output, "", Table::Fit::kScreen);
     };
-    const std::string lost = LostLine(context, path);
     return WatchScreen{SummaryOf(now) + (lost.empty() ? "" : "; ") + lost, "instance",
                        now.services.size(), table};
   });
@@ -222,20 +220,34 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   const std::string status = output.addresses() && options.status.empty() ? "up" : options.status;
   const auto member = ResolveMember(context, options.member, "muster services --member ");
   if (!member.ok()) return member.failure();
-  const std::string path = WithQuery(kServicesPath,
-                                     {{"name", options.glob},
-                                      {"status", status},
-                                      {"member", member->key},
-                                      {"near_min", options.near.parameter()}},
-                                     options.tags);
-  if (options.watch) return WatchServices(context, path);
-  const auto services = Ask<Services>(context, "GET", path);
+  const auto path_of = [&](bool with_lost) {
+    return WithQuery(kServicesPath,
+                     {{"name", options.glob},
+                      {"status", status},
+                      {"member", member->key},
+                      {"near_min", options.near.parameter()},
+                      {"lost", with_lost ? "1" : ""}},
+                     options.tags);
+  };
+  // Agents before 1.1.0 reject the request for lost instances.
+  const auto is_rejected = [](const auto& result) {
+    return !result.ok() &&
+           (IsUnknownToAgent(result.failure()) || result.failure().Is(errors::kMemberTooOld));
+  };
+  const bool wants_lost = output.is_table() && !options.count;
+  if (options.watch) {
+    const bool has_lost = wants_lost && !is_rejected(Call(context, "GET", path_of(true)));
+    return WatchServices(context, path_of(has_lost));
+  }
+  auto services = Ask<Services>(context, "GET", path_of(wants_lost));
+  if (wants_lost && is_rejected(services)) services = Ask<Services>(context, "GET", path_of(false));
   if (!services.ok()) return services.failure();
-  const auto count = static_cast<int64_t>(services->services.size());
+  const int64_t count =
+      std::ranges::count_if(services->services, [](const Service& each) { return !each.delisted; });
   if (options.count) {
     output.DataLine(std::to_string(count));
   } else {
-    PrintServices(context, path, *services);
+    PrintServices(context, *services);
   }
   if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;

@@ -43,6 +43,28 @@ TEST_F(ServicesTest, ProblemsComeFirst) {
       << out_;
 }
 
+std::string With(std::string row, const std::string& fields) {
+  return row.insert(row.size() - 1, "," + fields);
+}
+
+TEST_F(ServicesTest, ShowsPhasesCrashesAndInstancesThatWereLostLongAgo) {
+  agent_.On(kPath, Body({With(kWeb2, R"("crashes":4,"crashes_inferred":true)"),
+                         With(kDown, R"("phase":"broken","crashes":2)"),
+                         With(ServiceRow("db", "web-9", "down"), R"("delisted":true)")}));
+  EXPECT_EQ(OutputOf("services --expect=2"),
+            "SERVICE  MEMBER  ADDRESS        STATUS  PHASE   SINCE  RECENTLY           TAGS\n"
+            "web      web-3   10.0.1.3:8080  down    broken  3s     crashed 2 times    zone=a\n"
+            "web      web-2   10.0.1.2:8080  up      -       3s     went down 4 times  zone=a\n"
+            "2 instances: 1 up, 1 down\n"
+            "1 more instance lost on failed members: db:8080 on web-9\n");
+}
+
+TEST_F(ServicesTest, AsksAnOlderAgentAgainWithoutLostInstances) {
+  agent_.On("GET /v1/services?lost=1", Refusal(400, "unknown parameter 'lost'"));
+  agent_.On(kPath, Body({kWeb2}));
+  EXPECT_TRUE(OutputOf("services").ends_with("1 instance: 1 up\n")) << out_;
+}
+
 TEST_F(ServicesTest, OtherFormats) {
   const std::string body = Body({kWeb2, kDown, kApi});
   agent_.On(kPath, body);
@@ -62,7 +84,7 @@ TEST_F(ServicesTest, TheAgentFilters) {
   agent_.On(kPath, Body({}));
   EXPECT_EQ(Run("services w* --status=up,down --tag=a=b|c --tag=d=e --member=n1"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(),
-            "GET /v1/services?name=w%2A&status=up%2Cdown&member=n1&tag=a%3Db%7Cc&tag=d%3De");
+            "GET /v1/services?name=w%2A&status=up%2Cdown&member=n1&lost=1&tag=a%3Db%7Cc&tag=d%3De");
   EXPECT_EQ(out_, "0 instances\n");
 }
 
@@ -103,6 +125,15 @@ TEST_F(DeregisterTest, RemovesAServiceOfThisHost) {
   EXPECT_EQ(OutputOf("deregister web:8080"), "web:8080 removed\n");
   EXPECT_EQ(Run("deregister web:8080"), ExitCode::kNoMatch);
   EXPECT_TRUE(HasPart(err_, "try: 'muster services'"));
+}
+
+TEST_F(DeregisterTest, RetiresAServiceWhoseInstanceIsNoLongerListed) {
+  agent_.On("DELETE /v1/services/web%3A8080", Refusal(404, "no service", "GET /v1/services"));
+  agent_.On("POST /v1/services/web/retire", R"({"service":"web"})");
+  const std::string retired = "web is retired, so its absence raises no alert\n";
+  EXPECT_EQ(OutputOf("deregister web --retire"), retired);
+  EXPECT_EQ(agent_.requests().size(), 1u);
+  EXPECT_EQ(OutputOf("deregister web:8080 --retire"), retired);
 }
 
 }  // namespace
