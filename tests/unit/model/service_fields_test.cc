@@ -23,6 +23,7 @@ Json Examples() {
           {"check_timeout", "3s"},
           {"every", "5000000us"},
           {"failures", 7},
+          {"start_period", "300000000us"},
           {"weight", 9}};
 }
 
@@ -45,6 +46,15 @@ TEST(ServiceFieldsTest, EachRowHasItsOwnKeyAndMember) {
     EXPECT_EQ(DumpJson(WriteServiceFields(attributes)), DumpJson(one));
     EXPECT_EQ(field.is_switch(), one[key].is_boolean()) << key;
   }
+}
+
+TEST(ServiceFieldsTest, TheStartPeriodIsAtMostADay) {
+  const auto is_valid = [](const char* text) {
+    ServiceAttributes attributes;
+    return ReadServiceFields({{"start_period", text}}, CheckSource::kApi, &attributes).ok();
+  };
+  for (const char* text : {"", "0s", "24h"}) EXPECT_TRUE(is_valid(text)) << text;
+  for (const char* text : {"-1s", "86401s", "90"}) EXPECT_FALSE(is_valid(text)) << text;
 }
 
 TEST(ServiceFieldsTest, WritesATimeoutThatOlderVersionsRead) {

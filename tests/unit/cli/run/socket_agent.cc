@@ -101,11 +101,14 @@ void SocketAgent::Answer(Connection* connection, const std::string& head, const 
   if (head == "GET /v1/status") {
     ++status_requests;
     answer = Plain(200, kStatus);
+  } else if (head.ends_with("&crash=1")) {
+    ++crash_requests;
+    answer = Plain(200, "{}");
   } else {
     const std::string put = "PUT " + std::string(kService);
     EXPECT_TRUE(head.starts_with(put)) << head;
     log.push_back(head.substr(std::min(put.size(), head.size())) + " " + body);
-    connection->holds = status == 200 && head.ends_with("?hold=1");
+    connection->holds = status == 200 && head.find("?hold=1") != std::string::npos;
     answer = connection->holds ? kHeld : Plain(status, status == 200 ? "{}" : kRefusal);
   }
   uv_buf_t buffer = uv_buf_init(answer.data(), static_cast<unsigned>(answer.size()));

@@ -29,6 +29,7 @@ class SocketAgent {
   // connection that holds the service has ended.
   std::vector<std::string> log;
   size_t status_requests = 0;
+  size_t crash_requests = 0;  // those with crash=1, which are not in `log`
 
  private:
   struct Connection;

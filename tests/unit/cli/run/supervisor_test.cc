@@ -134,6 +134,20 @@ TEST_F(SupervisorTest, TheServiceLivesAsLongAsItsProgram) {
   EXPECT_EQ(messages_, "");
 }
 
+TEST_F(SupervisorTest, AnAgentThatRejectsAnOverdueProgramDoesNotStopIt) {
+  options_.texts["--start-period"] = "0s";
+  agent_->status = 400;
+  agent_->Open();
+  Start("until test -e end; do sleep 0.02; done");
+  ASSERT_TRUE(UntilLog(2));
+  EXPECT_TRUE(agent_->log[0].starts_with("?hold=1&overdue=1 ")) << agent_->log[0];
+  EXPECT_EQ(agent_->crash_requests, 0u);
+  agent_->status = 200;
+  ASSERT_TRUE(Until([&] { return agent_->crash_requests == 1; }));
+  Touch("end");
+  EXPECT_EQ(Finish(), 0);
+}
+
 TEST_F(SupervisorTest, ASignalEndsTheProgram) {
   agent_->Open();
   Start("touch up; until test -e end; do sleep 0.02; done; kill -KILL $$");

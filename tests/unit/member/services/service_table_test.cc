@@ -46,11 +46,13 @@ class ServiceTableTest : public testing::Test {
 
   TimePoint now_ = TimePoint::FromMicros(1'000'000'000'000);
   std::map<HostId, ServiceTable::Standing> standings_;
-  std::vector<std::string> changes_;
+  std::vector<std::string> changes_;  // those that are service.* events
+  std::vector<model::Phase> phases_;  // after each of the others
   std::vector<HostId> dead_;
   ServiceTable table_{
       {[this](const HostId& id) { return standings_[id]; },
        [this](const model::ServiceChange& change) {
+         if (change.is_only_condition) return phases_.push_back(*change.instance.condition.phase);
          const std::string before =
              change.before ? kStatusNames[static_cast<size_t>(*change.before)] : "-";
          changes_.push_back(absl::StrCat(TextOf(change.instance), " from ", before));
@@ -147,6 +149,8 @@ TEST_F(ServiceTableTest, AFailingInstanceStaysWhileItsMemberIsLive) {
   Become(kWeb1, State::kAlive);
   EXPECT_EQ(All(), Texts{"1 web:80 down: broken"});
   EXPECT_EQ(Changes(), Texts{});
+  using enum model::Phase;
+  EXPECT_EQ(phases_, (std::vector{kBroken, kBroken, kStopped, kLost, kBroken}));
 }
 
 // Times travel as ages, and messages need time. So each set has another `since`.
