@@ -35,7 +35,8 @@ void LogExpiredRegistration(const model::ServiceDirectory::Order& order) {
 }  // namespace
 
 Lifecycle::Downtime OwnServices::DowntimeOf(const Key& key) const {
-  if (is_away_) return Lifecycle::Downtime::kAway;
+  // An instance that has ended before the host went away is not affected by that.
+  if (is_away_ && !services_.at(key).is_gone()) return Lifecycle::Downtime::kAway;
   return maintenance_.Covers(key) ? Lifecycle::Downtime::kMaintenance : Lifecycle::Downtime::kNone;
 }
 
@@ -68,10 +69,7 @@ bool OwnServices::IsUnused(const Key& key, const Own& own) const {
 
 Service OwnServices::Publish(const Key& key, const Own& own) const {
   Service service = own.order.ToInstance(own.since);
-  // An instance that has ended before the host went away is not affected by that.
-  const bool ignores_away = own.is_gone() && !maintenance_.Covers(key);
-  service.condition =
-      own.life.condition(ignores_away ? Lifecycle::Downtime::kNone : DowntimeOf(key));
+  service.condition = own.life.condition(DowntimeOf(key));
   if (service.status != ServiceStatus::kDown) {
     service.condition.phase.reset();
     if (own.drain_until_checked) {

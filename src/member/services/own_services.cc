@@ -297,7 +297,7 @@ void OwnServices::EndProgram(Own* own) {
   // While the agent was not running, a holder could not announce its stop.
   const bool announces_stop =
       !was_awaited && (own->order.announces_stop || !own->order.check.empty());
-  const bool has_stopped_while_away = was_awaited && was_away_;
+  const bool has_stopped_while_away = is_away_ || (was_awaited && was_away_);
   own->life.End(host_->Now(), announces_stop,
                 has_stopped_while_away ? Lifecycle::Downtime::kAway : DowntimeOf(own->order.key()));
   // It may have said why it ends.
