@@ -54,7 +54,11 @@ void OwnServices::BeginLife(Own* own) const {
 }
 
 Lifecycle OwnServices::LifeOfNew(const Key& key) {
-  if (former_keys_.erase(key) > 0) return {};
+  if (const auto former = former_holders_.extract(key)) {
+    Lifecycle life;
+    if (former.mapped()) life.SetWasUp();
+    return life;
+  }
   Lifecycle* latest = nullptr;
   for (auto& [other, own] : services_) {
     if (other.name != key.name || !own.life.has_crashed()) continue;

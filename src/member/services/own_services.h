@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -173,8 +172,9 @@ class OwnServices {
   std::vector<std::string> unread_;  // as in SavedServices
   Maintenance maintenance_;
   bool is_away_ = false;
-  bool was_away_ = false;      // in the last run, until the awaited holders are back or given up
-  std::set<Key> former_keys_;  // of holders of the last run that have to register again
+  bool was_away_ = false;  // in the last run, until the awaited holders are back or given up
+  // The holders of the last run that have to register again, and whether each has been up.
+  absl::btree_map<Key, bool> former_holders_;
   TimePoint seek_at_ = TimePoint::Never();     // the time for SeekPrograms()
   TimePoint give_up_at_ = TimePoint::Never();  // the time for EndPatience()
 };

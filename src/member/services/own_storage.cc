@@ -105,7 +105,7 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
   const bool is_configured = known != services_.end();
   const bool is_program = owner == static_cast<size_t>(Owner::kProgram);
   if (is_program && !is_same_run && !entry.failed_us) {
-    former_keys_.insert(key);
+    former_holders_[key] = std::ranges::count(lifecycles.never_up, key.ToString()) == 0;
     return;
   }
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
