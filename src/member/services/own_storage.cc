@@ -77,7 +77,8 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
     was_away_ = was_away_ || (own.is_awaited && lifecycles.was_away);
   }
   AwaitHolders();
-  if (!services_.empty()) Changed(false);
+  // The files must lose the former holders, or `muster restart` would list them as up again.
+  if (!services_.empty() || !former_holders_.empty()) Changed(false);
 }
 
 [[gnu::cold]] void OwnServices::Restore(const SavedServices::Entry& entry,
