@@ -133,7 +133,7 @@ class Finder {
   // The host and the service behind each entry of Incident::members that is not a plain name.
   std::map<std::string, std::pair<std::string, std::string>> subjects_;
   // By the id of the instance. An instance can get a new port at each start, so these are also
-  // stored by service, member and reason.
+  // stored by service and member, with and without the reason.
   std::map<std::string, LastFailure> last_failures_;
   int64_t now_us_ = 0;
 };
@@ -411,7 +411,8 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
   const bool is_new_outage =
       has_crashed_again || (!trouble.failure && (last == nullptr || !last->is_suspended));
   if (!trouble.failure) {
-    const LastFailure* const earlier = last != nullptr ? last : recent(service + why);
+    const LastFailure* earlier = last != nullptr ? last : recent(service + why);
+    if (earlier == nullptr && crashes > 1) earlier = recent(service);  // the count has moved on
     trouble.failure =
         earlier != nullptr ? earlier->incident : Find("went down" + why, now_us_, "went down", why);
   }
@@ -420,7 +421,9 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
   incident.is_failure = true;
   AddOnce(event.member->name, &incident.members);
   AddOnce(event.member->name, &incident.missing);
-  last_failures_[id] = last_failures_[service + why] = {*trouble.failure, now_us_, crashes};
+  for (const std::string& key : {id, service, service + why}) {
+    last_failures_[key] = {*trouble.failure, now_us_, crashes};
+  }
   if (!is_new_outage) return;
   ++incident.outages;
   std::set<std::string>& reasons = groups_[*trouble.failure].reasons;
