@@ -381,8 +381,9 @@ void Finder::TakeService(EventAnswer event) {
     FailInstance(event, service);  // the events of its member are not in this history
   } else if (phase == model::Phase::kLost || kind == model::ReasonKind::kAwayMember ||
              kind == model::ReasonKind::kLeftMember) {
-    // The member has an incident. An earlier failure of the instance lasts until it is up again.
-    if (kind == model::ReasonKind::kLeftMember || !is_failing) EndTrouble(event);
+    // The member has an incident. An earlier one of the instance can continue when it returns.
+    EndInstanceFailure(event, kind == model::ReasonKind::kLeftMember);
+    EndTrouble(event);
   } else {
     EndInstanceFailure(event, true);
     EndTrouble(event);
