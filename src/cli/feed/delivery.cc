@@ -105,11 +105,13 @@ void Delivery::SetText(std::string text) {
   text_ = std::move(text);
 }
 
-void Delivery::Take(std::optional<std::string> text, std::vector<Instance> instances, size_t held) {
+void Delivery::Take(std::optional<std::string> text, std::vector<Instance> instances, size_t held,
+                    size_t kept) {
   if (text && options_.kind != "haproxy") SetText(*std::move(text));
   has_list_ = true;
   instances_ = std::move(instances);
   held_ = held;
+  kept_ = kept;
 }
 
 bool Delivery::MayReplaceList() const {
@@ -175,8 +177,12 @@ Result<bool> Delivery::Write() {
   Result<bool> changed = options_.kind == "hosts" ? UpdateSharedFile() : UpdateFile();
   if (changed.ok() && *changed) {
     const auto listed = std::ranges::count(instances_, false, &Instance::is_draining);
-    const size_t up = static_cast<size_t>(listed) - held_;
+    const size_t up = static_cast<size_t>(listed) - held_ - kept_;
     std::string line = std::to_string(up) + (up == 1 ? " instance is up" : " instances are up");
+    if (kept_ > 0) {
+      line += "; the list keeps " + std::to_string(kept_) +
+              (kept_ == 1 ? " that is not" : " that are not");
+    }
     if (held_ > 0) {
       line += "; because all are flapping, the list keeps " + std::to_string(held_) +
               (held_ == 1 ? " that is" : " that are") + " down for up to " +

@@ -56,13 +56,17 @@ class Delivery {
   Delivery(Context& context, const FeedOptions& options, IsOwn is_own);
 
   // `text` is for the file, except that HAProxy's is made from `instances`. `held` of them are no
-  // longer up, but are listed because all instances are flapping.
+  // longer up, but are listed because all instances are flapping. `kept` others are listed because
+  // no instance of their service is up.
   // Without `text`, the previous one stays.
-  void Take(std::optional<std::string> text, std::vector<Instance> instances, size_t held);
+  void Take(std::optional<std::string> text, std::vector<Instance> instances, size_t held,
+            size_t kept);
   // Whether the destination may already have a list, from whatever source.
   bool MayReplaceList() const;
   // Does what is due. True if nothing is left to do.
   bool Run();
+  // The checksum of the last text, if the file has it.
+  std::optional<size_t> delivered() const { return is_new_ ? std::nullopt : written_; }
   // Run() must be called again after this time, even without a new list.
   Duration patience() const;
 
@@ -91,6 +95,7 @@ class Delivery {
   std::string text_;
   std::vector<Instance> instances_;
   size_t held_ = 0;
+  size_t kept_ = 0;
   bool is_new_ = false;            // the text has not been delivered
   TimePoint next_look_;            // at the file
   std::optional<size_t> written_;  // checksum of the last list that the file was seen to have

@@ -21,7 +21,7 @@ bool FlapFilter::Note(TimePoint now, bool is_up, bool is_draining, Record* recor
 }
 
 FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> instances,
-                                      bool by_service) {
+                                      bool by_service, const std::set<std::string>& separate) {
   std::erase_if(records_, [now](const auto& each) {
     return !each.second.is_up && now - each.second.since > kFallsWithin;
   });
@@ -30,14 +30,16 @@ FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> insta
     (each.is_draining ? draining : up).insert(KeyOf(each));
     if (!each.is_draining) records_[KeyOf(each)].instance = each;
   }
-  const auto group_of = [by_service](const Key& key) { return by_service ? key.first : ""; };
+  const auto group_of = [&](const Key& key) {
+    return by_service || separate.contains(key.first) ? key.first : "";
+  };
   Choice choice;
   std::set<std::string> groups_up, groups_stable;
   for (auto& [key, record] : records_) {
     if (Note(now, up.contains(key), draining.contains(key), &record))
       choice.began_to_flap.push_back(record.instance);
-    if (record.is_up) groups_up.insert(group_of(key));
-    if (record.is_up && !record.flaps) groups_stable.insert(group_of(key));
+    if (record.is_up) groups_up.insert({std::string(), key.first});
+    if (record.is_up && !record.flaps) groups_stable.insert({std::string(), key.first});
   }
   std::erase_if(instances, [this](const Instance& each) {
     return each.is_draining || records_.at(KeyOf(each)).flaps;

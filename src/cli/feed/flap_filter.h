@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,7 +37,9 @@ class FlapFilter {
   // none, falls back to flapping instances that are up, and then to previously selected flapping
   // instances that went down within kGoneAfter. `instances` must contain every instance that is up
   // or draining. If `by_service` is true, the fallback is decided separately for each service.
-  Choice Choose(TimePoint now, std::vector<Instance> instances, bool by_service = false);
+  // Otherwise, that applies only to the services in `separate`.
+  Choice Choose(TimePoint now, std::vector<Instance> instances, bool by_service = false,
+                const std::set<std::string>& separate = {});
 
   // Returns whether `instance` was down at the last call to Choose(). This can be true for a
   // selected instance, because Choose() briefly keeps a flapping instance if no other one is up.

@@ -227,6 +227,15 @@ std::string MarkOfBlock(const char* word, const std::string& service) {
   return "# " + std::string(word) + " muster feed " + service;
 }
 
+std::string HostsLinesIn(std::string_view file, const std::string& service) {
+  if (HasHeadOfFeed(file)) return std::string(file);
+  const std::string first = MarkOfBlock("BEGIN", service) + "\n";
+  const size_t begin = file.find(first);
+  const size_t end = file.find(MarkOfBlock("END", service) + "\n", begin);
+  if (end == file.npos) return "";
+  return kHead + std::string(file.substr(0, end).substr(begin + first.size()));
+}
+
 std::optional<std::string> WithHostsBlock(std::string_view file, const std::string& service,
                                           std::string_view lines) {
   if (HasHeadOfFeed(file)) return std::string(lines);

@@ -77,6 +77,8 @@ bool HasHeadOfFeed(std::string_view file);
 // file with the head of feed has no other lines. Unset: a mark of the block is missing or double.
 std::optional<std::string> WithHostsBlock(std::string_view file, const std::string& service,
                                           std::string_view lines);
+// The `lines` that WithHostsBlock() has put into this file. Empty if it has no such block.
+std::string HostsLinesIn(std::string_view file, const std::string& service);
 // The first or the last line of that block, without its end.
 std::string MarkOfBlock(const char* word, const std::string& service);
 

@@ -17,12 +17,12 @@ constexpr Duration kLongestBackoff = Duration::Seconds(60);
 
 }  // namespace
 
-Result<std::optional<std::string>> Renderer::Render(std::string input) {
+Result<std::optional<std::string>> Renderer::Render(std::string input, bool may_be_empty) {
   const bool is_same = input == input_;
   std::optional<std::string> output;
   if (!is_same || context_.clock.Now() >= retry_at_) {
     input_ = std::move(input);
-    Result<std::string> result = CatchOutOfMemory([this] { return Run(); });
+    Result<std::string> result = CatchOutOfMemory([&] { return Run(may_be_empty); });
     failure_ = result.error();
     backoff_ = is_same ? std::min(backoff_ * 2, kLongestBackoff) : kFirstBackoff;
     retry_at_ = result.ok() ? TimePoint::Never() : context_.clock.Now() + backoff_;
@@ -32,7 +32,7 @@ Result<std::optional<std::string>> Renderer::Render(std::string input) {
   return output;
 }
 
-Result<std::string> Renderer::Run() const {
+Result<std::string> Renderer::Run(bool may_be_empty) const {
   std::string output;
   // The capacity doubles. From this start, it ends just above the limit instead of at up to twice
   // it.
@@ -60,7 +60,7 @@ Result<std::string> Renderer::Run() const {
                                     : "to see its input, run: " + PrintingCommand(preview)};
   }
   // A pipeline exits with 0 even if its first command has failed.
-  if (Trim(output).empty() && !options_.allow_empty) {
+  if (Trim(output).empty() && !may_be_empty) {
     return Failure{errors::kCommandFailed, "the exec: program printed nothing", command_,
                    "print the file to standard output; --allow-empty accepts an empty file"};
   }

@@ -20,11 +20,11 @@ class Renderer {
 
   // Returns the output of the exec: command for `input`. The command is run again only if the input
   // has changed, or if a retry is due. Returns nullopt if the last output is still valid, because
-  // that can be too large to keep a second copy.
-  Result<std::optional<std::string>> Render(std::string input);
+  // that can be too large to keep a second copy. Empty output is a failure unless `may_be_empty`.
+  Result<std::optional<std::string>> Render(std::string input, bool may_be_empty);
 
  private:
-  Result<std::string> Run() const;
+  Result<std::string> Run(bool may_be_empty) const;
 
   Context& context_;
   const FeedOptions& options_;

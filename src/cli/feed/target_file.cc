@@ -243,11 +243,14 @@ bool HasChecksum(const std::string& path, std::string_view text) {
          checksum == ChecksumOf(text);
 }
 
+std::string HiddenFileOf(const std::string& path, const std::string& suffix) {
+  return HiddenBeside(TargetOf(path), suffix);
+}
+
 Result<std::string> KeepCopy(const std::string& path, std::string_view text) {
   std::string copy;
   for (int number = 1; number <= kCopiesMax; ++number) {
-    copy = HiddenBeside(TargetOf(path),
-                        ".before-feed" + (number == 1 ? "" : "-" + std::to_string(number)));
+    copy = HiddenFileOf(path, ".before-feed" + (number == 1 ? "" : "-" + std::to_string(number)));
     const Result<std::optional<std::string>> known = ReadTarget(copy);
     if (known.ok() && *known == text) return copy;
     if (known.ok() && !known->has_value()) break;

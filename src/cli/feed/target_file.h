@@ -70,6 +70,9 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
 void SaveChecksum(const std::string& path, std::string_view text);
 bool HasChecksum(const std::string& path, std::string_view text);
 
+// The path of a hidden file beside this one: .NAME, followed by `suffix`.
+std::string HiddenFileOf(const std::string& path, const std::string& suffix);
+
 // Keeps this content of the file in a hidden file beside it, or else in the folder for temporary
 // files. Returns the path of the copy.
 Result<std::string> KeepCopy(const std::string& path, std::string_view text);

@@ -386,6 +386,94 @@ TEST_F(FeedTest, AnInstanceThatFlapsComesBackWhenItIsSteady) {
   EXPECT_EQ(Servers().size(), 2u);
 }
 
+// ---- Named services ----
+
+std::string OtherAt(const std::string& service, const std::string& address) {
+  return InstanceAt(address).replace(sizeof R"({"service":)", 3, service);
+}
+
+class NamedServicesTest : public FeedTest {
+ protected:
+  NamedServicesTest() { feed_.service = "web,db"; }
+
+  // The next response about all services at the port of `db`.
+  void SayOfPort(const Strings& services) {
+    agent_.On("GET /v1/services?name=%2A%3A5432", ServicesJson(1, services));
+  }
+
+  const std::string db_ = OtherAt("db", "10.0.0.9:5432");
+};
+
+TEST_F(NamedServicesTest, AnEmptyServiceKeepsItsListAlsoAfterARestartOfTheFeed) {
+  Say(ServicesJson(7, {db_, InstanceAt("10.0.0.1:80")}));
+  Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
+  SayOfPort({});
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+    EXPECT_EQ(Servers(), (Strings{"10.0.0.9:5432;", "10.0.0.2:80;"}));
+    EXPECT_EQ(CountOf(err_, "warning"), 1u) << err_;
+    EXPECT_TRUE(HasPart(err_, "no instance of 'db' is up; the previous list remains in use"));
+  }
+  feed_.once = true;
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  EXPECT_TRUE(HasPart(err_, "warning: no instance of 'db' is up; the list is written without it"));
+  feed_.once = false;
+  EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+  EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"}) << "the saved list belongs to another file";
+}
+
+TEST_F(NamedServicesTest, GlobsAndAllowEmptyDropAnEmptyService) {
+  // Each run of the feed reads the first list, and then the second one until its timeout.
+  line_.global.timeout = Duration::Seconds(4);
+  for (int run = 0; run < 3; ++run) {
+    Say(ServicesJson(7, {db_, InstanceAt("10.0.0.1:80")}));
+    Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
+  }
+  for (const char* const services : {"*", "web,d?", "web,db"}) {
+    feed_.service = services;
+    feed_.allow_empty = feed_.service == "web,db";
+    EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+    EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"}) << services;
+    EXPECT_EQ(CountOf(err_, "warning"), 0u) << err_;
+  }
+}
+
+TEST_F(NamedServicesTest, AFlappingServiceStaysBesideAStableOne) {
+  for (int version = 1; version <= 9; ++version) {
+    Strings up = {InstanceAt("10.0.0.1:80")};
+    if (version % 2 == 1) up.insert(up.begin(), db_);
+    agent_.On("GET /v1/services", Reply{.body = ServicesJson(version, up), .waits = version == 9});
+  }
+  SayOfPort({});
+  EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+  EXPECT_EQ(CountOf(err_, "db at 10.0.0.9:5432 is flapping"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, feed_.to + ": "), 1u) << "the file is written once: " << err_;
+}
+
+TEST_F(NamedServicesTest, AnUnreachableInstanceIsDroppedIfAReplacementHostUsesItsAddress) {
+  std::string answer = ServicesJson(8, {InstanceAt("10.0.0.1:80")});
+  Say(ServicesJson(7, {db_, InstanceAt("10.0.0.1:80")}));
+  Say(answer.insert(answer.size() - 1, R"(,"kept":[)" + db_ + "]"));
+  std::string successor = OtherAt("cache", "10.0.0.9:5432");
+  SayOfPort({successor.replace(successor.find("0f"), 2, "1e")});
+  EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+  EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
+  EXPECT_EQ(CountOf(err_, "10.0.0.9:5432 now belongs to the service 'cache'"), 1u) << err_;
+}
+
+TEST_F(FeedTest, PrometheusKeepsTargetsThatTheListOfServicesNoLongerHas) {
+  feed_.kind = "prometheus";
+  feed_.status = "down";
+  feed_.once = true;
+  Say(ServicesJson(7, {}));
+  const std::string targets = R"([{"targets":["10.0.0.1:80"],"labels":{}}])";
+  agent_.On("GET /v1/sd/prometheus", targets);
+  agent_.On("GET /v1/sd/prometheus", "[]");
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  EXPECT_EQ(Feed(), ExitCode::kNoMatch);
+  EXPECT_EQ(File(), targets + "\n");
+}
+
 // ---- HAProxy ----
 
 class HaproxyFeedTest : public FeedTest {
