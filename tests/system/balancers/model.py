@@ -73,6 +73,7 @@ class Model:
         # If no instance is up, a balancer keeps its last list. That depends on the order in which
         # the changes arrived, so these are all addresses that can be in it.
         self._last = {Source.FEED: set(), Source.SRV: set()}
+        self._fed = set()  # all addresses that a feed can have listed
 
     def add(self, instance):
         self.instances[instance.address] = instance
@@ -100,6 +101,7 @@ class Model:
 
     def note_change(self):
         self._last[Source.FEED] |= {each.address for each in self.up(WEB)}
+        self._fed |= self._last[Source.FEED]
         self._last[Source.SRV] |= {each.address for each in self._healthy_web()}
 
     def note_settled(self):
@@ -127,10 +129,20 @@ class Model:
         return any(each.service == service for each in self.instances.values())
 
     def _last_list(self, source):
-        last = [self.instances.get(address) for address in self._last[source]]
-        if source is Source.FEED and len(last) == 1 and last[0] and last[0].is_running:
+        if source is not Source.FEED:
+            return AtMost(frozenset(self._last[source]))
+        taken = {each.address for each in self.instances.values() if each.service != WEB}
+        addresses = (self._last[source] - taken) | self._restorable()
+        last = [self.instances.get(address) for address in addresses]
+        if len(last) == 1 and addresses == self._last[source] and last[0] and last[0].is_running:
             return shares(last)
-        return AtMost(frozenset(self._last[source]))
+        return AtMost(frozenset(addresses))
+
+    def _restorable(self):
+        """Whether a feed restores these depends on times that the model does not have."""
+        return {each.address for each in self.instances.values()
+                if each.service == WEB and each.address in self._fed and not each.passes_check
+                and (each.is_running or each.method != "run")}
 
     def targets(self):
         """For each address that Prometheus must scrape, whether the scrape succeeds."""
