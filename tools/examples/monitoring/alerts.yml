@@ -83,21 +83,62 @@ groups:
               "service", "$1", "exported_service", "(.+)")
             * on (job, instance) group_left (cluster) muster_info)
 
+      # The times of the last scrapes in which a service was up, and in which it was retired. An
+      # agent reports a retirement for at most an hour, so both rules repeat their values while the
+      # service is listed. They therefore last as long as MusterServiceDown remembers its name.
+      - record: muster:last_up
+        expr: >
+          max by (cluster, service) (
+            label_replace(timestamp(muster_service_instances{status="up"})
+              and muster_service_instances{status="up"} > 0,
+              "service", "$1", "exported_service", "(.+)")
+            * on (job, instance) group_left (cluster) muster_info)
+          or (max_over_time(muster:last_up[1d]) and muster:instances_up)
+
+      - record: muster:last_retired
+        expr: >
+          max by (cluster, service) (
+            label_replace(timestamp(muster_service_retired),
+              "service", "$1", "exported_service", "(.+)")
+            * on (job, instance) group_left (cluster) muster_info)
+          or (max_over_time(muster:last_retired[1d]) and muster:instances_up)
+
       # A stopped service is delisted after ten minutes, so this rule remembers its name for a day.
       # If there are too many service names, a service may instead be counted under "(other)".
       - alert: MusterServiceDown
         expr: >
-          muster:instances_up == 0
-          or (max_over_time(muster:instances_up{service!="(other)"}[1d])
-            unless muster:instances_up
-            unless on (cluster) muster:instances_up{service="(other)"}
-            and on (cluster) muster_info)
+          (muster:instances_up == 0
+            or (max_over_time(muster:instances_up{service!="(other)"}[1d])
+              unless muster:instances_up
+              unless on (cluster) muster:instances_up{service="(other)"}
+              and on (cluster) muster_info))
+          unless (max_over_time(muster:last_retired[1d])
+            unless max_over_time(muster:last_up[1d]) > max_over_time(muster:last_retired[1d]))
         for: 1m
         labels: {severity: page}
         annotations:
           summary: 'no instance of {{ $labels.service }} is up in cluster {{ $labels.cluster }}'
           description: >
-            To find the cause, run "muster services NAME -o wide" or "muster history NAME".
+            To find the cause, run "muster services NAME -o wide" or "muster history NAME". If the
+            service is no longer needed, run "muster deregister NAME --retire" on a scraped host.
+
+      - record: muster:problems
+        expr: >
+          max by (cluster, service, problem) (
+            label_replace(muster_service_problems, "service", "$1", "exported_service", "(.+)")
+            * on (job, instance) group_left (cluster) muster_info)
+
+      # The count includes outages that only a health check has seen, and which may be no crashes.
+      - alert: MusterCrashLoop
+        expr: muster:problems{problem="crash_loop"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            an instance of {{ $labels.service }} in cluster {{ $labels.cluster }} keeps going down
+          description: >
+            It has crashed or failed its health check at least three times. Run "muster services
+            NAME" to find the instance, and "muster history NAME" to see the reasons.
 
       # An agent's series disappear when it stops, so the alerts above need an agent that responds.
       # This rule remembers a cluster for a day, even if service discovery drops its targets.

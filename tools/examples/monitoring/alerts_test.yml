@@ -173,8 +173,40 @@ tests:
             exp_annotations:
               summary: 'no instance of web is up in cluster shop'
               description: >
-                To find the cause, run "muster services NAME -o wide" or "muster history NAME".
+                To find the cause, run "muster services NAME -o wide" or "muster history NAME". If
+                the service is no longer needed, run "muster deregister NAME --retire" on a scraped
+                host.
       - {eval_time: 50m, alertname: MusterServiceDown, exp_alerts: *web_is_down}
+
+  - name: a crash loop is reported once, although its instance is up and two agents see it
+    interval: 1m
+    input_series:
+      - {series: 'muster_info{job="x", instance="a", cluster="shop"}', values: '1x20'}
+      - {series: 'muster_info{job="x", instance="b", cluster="shop"}', values: '1x20'}
+      - series: 'muster_service_instances{job="x", instance="a", service="web", status="up"}'
+        values: '1x20'
+      - series: >-
+          muster_service_problems{job="x", instance="a", service="web", problem="crash_loop"}
+        values: '0x3 1x10 stale'
+      - series: >-
+          muster_service_problems{job="x", instance="b", service="target", exported_service="web",
+          problem="crash_loop"}
+        values: '0x3 1x10 stale'
+      - series: 'muster_service_problems{job="x", instance="a", service="db", problem="broken"}'
+        values: '1x20'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: MusterCrashLoop}
+      - eval_time: 6m
+        alertname: MusterCrashLoop
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: shop, service: web, problem: crash_loop}
+            exp_annotations:
+              summary: an instance of web in cluster shop keeps going down
+              description: >
+                It has crashed or failed its health check at least three times. Run "muster services
+                NAME" to find the instance, and "muster history NAME" to see the reasons.
+      - {eval_time: 6m, alertname: MusterServiceDown}
+      - {eval_time: 16m, alertname: MusterCrashLoop}
 
   - name: one job has three clusters; red loses power, and green leaves the service discovery
     interval: 1m
