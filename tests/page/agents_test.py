@@ -9,6 +9,7 @@ from browser import Browser
 from page_test import HEADLINE
 from page_test import INCIDENTS
 from page_test import MEMBERS
+from page_test import STATUSES
 from page_test import TRUST
 from tests.harness import agents
 from tests.harness import programs
@@ -58,6 +59,7 @@ class AgentsTest(unittest.TestCase):
         self.assertTrue(self.browser.wait(f"/n2 alive {address(2)}:7946 /.test({MEMBERS})"))
         self.browser.run("location.hash = '/history'")
         self.check_a_service_outage()
+        self.check_a_missed_start_period()
         self.hosts[7].kill()
         self.expect(r"n7 failed at .* Connections to its agent are refused\. "
                     r"6 other members are up\.")
@@ -103,6 +105,15 @@ class AgentsTest(unittest.TestCase):
         agents.wait_for(lambda: outages("since=0s"))
         self.assertEqual([each["ongoing"] for each in outages("since=1h")], [False])
         self.assertEqual(outages("until=1h"), [])
+        host.ask("DELETE", path)
+
+    def check_a_missed_start_period(self):
+        host, path = self.hosts[2], "/v1/services/slow:9001"
+        host.ask("PUT", path, {"check": "tcp", "start_period": "0s"})
+        self.expect_incident("slow:9001 on n2 went down: connection refused")
+        self.browser.run("location.hash = '/services/slow'")
+        self.assertTrue(self.browser.wait(f"{STATUSES} === 'down: broken'"))
+        self.browser.run("location.hash = '/history'")
         host.ask("DELETE", path)
 
     def open(self, number):

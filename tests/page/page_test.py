@@ -21,12 +21,20 @@ def rows(table, cell=""):
             ".map((each) => each.innerText.replace(/\\s+/g, ' ').trim()).join('; ')")
 
 
+def ago(story, seconds):
+    """The query that shows the cluster so long before the start of the story."""
+    return f"?at={stories.iso(story.start - seconds)}"
+
+
+# The left edge of the red part of the timeline, from 0 to 1000; -1 if there is none.
+FAILED_FROM = "parseFloat(document.querySelector('path.failed').getAttribute('d').slice(1) || -1)"
 HEADLINE = "document.querySelector('#headline')?.textContent.trim()"
 TRUST = "document.querySelector('#trust')?.textContent.trim()"
 INCIDENTS = rows("incidents")
 PICTURE = "document.querySelector('#picture').innerText"
 MEMBERS = rows("members")
 HOSTS = rows("instances", "Host")
+STATUSES = rows("instances", "Status")
 TONE = "document.body.dataset.tone"
 SIZE_MAX = 90_000  # of all files of the page
 
@@ -170,13 +178,79 @@ class PageTest(unittest.TestCase):
 
     def test_only_a_failed_service_without_an_instance_up_colors_the_headline(self):
         story = stories.well()
-        story.serve("job", "db-a1", "down", "the application stopped with signal 15 (SIGTERM)")
-        story.serve("db", "db-a1", "down", "the health check failed with exit code 1")
+        story.serve("job", "db-a1", "down", "connection refused", phase="stopped")
+        story.serve("db", "db-a1", "down", "exit code 0", phase="broken")
         story.serve("db", "db-a2")
         self.open(story)
         self.expect(f"{TONE} + {HEADLINE}", "goodAll 27 members are up. 1 instance of db is down.")
         story.services[2].update(status="draining")
         self.expect(f"{TONE} + {HEADLINE}", "badNo instance of db is up.*")
+
+    def test_instances_show_their_phase_and_crashes(self):
+        self.open(stories.phases(), "#/services/shop")
+        self.expect(STATUSES, "down: broken; down: lost; up; down: starting; up; down: stopped")
+        self.expect(HOSTS, "n4; n6; n5; n2; n1; n3")
+        self.expect(PICTURE, ".*2 up, 1 starting, 1 stopped, 1 broken, 1 lost.*")
+        self.assertEqual(self.shown("document.querySelectorAll('#instances .bad').length"), 2)
+        self.expect(rows("instances", "Reason"), ".*the member failed; crashed 4 times; .*")
+        self.search("broken")
+        self.expect(HOSTS, "n4")
+
+    def test_the_problems_are_broken_and_lost_instances_and_crash_loops(self):
+        self.open(stories.phases())
+        self.expect(HEADLINE, "All instances of mail are down. n6 failed .*")
+        self.expect(rows("problems"), "mail service on n6 down the member failed [^;]*; "
+                                      "n6 member failed [^;]*; "
+                                      "shop service on n4 degraded connection refused [^;]*; "
+                                      "shop service on n5 degraded crashed 4 times [^;]*; "
+                                      "prices service on n1 unstable went down 15 times or more .*")
+
+    def test_a_crash_loop_is_visible_while_its_instance_is_up_and_for_ten_minutes(self):
+        story = stories.well()
+        story.serve("job", "db-a1")
+        for crashes, when in enumerate((1000, 990, 980), 1):
+            story.change_instance(when, "job", "db-a1", "down", phase="broken", crashes=crashes)
+            story.change_instance(when - 5, "job", "db-a1", "up", crashes=crashes)
+        del story.services[0]["crashes"]
+        for seconds, aside in (982, ""), (900, " job keeps going down."), (300, ""):
+            self.open(story, ago(story, seconds) + "&span=1h")
+            self.expect(HEADLINE, f"All 27 members are up.{aside}")
+
+    def test_a_release_is_broken_only_after_its_start_period(self):
+        story = stories.slow_release()
+        self.open(story, ago(story, 350) + "#/services/shop")
+        self.expect(f"{HEADLINE} + {STATUSES}", "All 2 members are up.down")
+        self.open(story, ago(story, 250) + "&span=10m#/services/shop")
+        self.expect(f"{HEADLINE} + {STATUSES}", "All instances of shop are down.*down: broken")
+        self.expect(rows("instances", "Since"), ".* 2 min ago")
+        # The timeline ends 120 s after that time, so 170 of its 600 s are red.
+        self.assertAlmostEqual(self.shown(FAILED_FROM), 717, delta=1)
+
+    def test_it_follows_a_change_of_the_phase_alone(self):
+        story = stories.Story(["n1"], lambda *_: {})
+        story.serve("shop", "n1", "down", "HTTP status 500", phase="starting")
+        self.open(story, "#/services/shop")
+        self.expect(f"{TONE} + {STATUSES} + {FAILED_FROM}", "gooddown: starting-1")
+        story.outage(0, None, "shop", "n1", "HTTP status 500")
+        self.expect(f"{TONE} + {STATUSES} + {FAILED_FROM}", r"baddown: broken[89]\d\d[.0-9]*")
+        self.expect(rows("incidents", "Lasted"), "ongoing")
+
+    def test_before_its_first_event_an_instance_had_failed_only_during_an_incident(self):
+        story = stories.Story(["n1"], lambda *_: {})
+        for service in "new", "old":
+            story.serve(service, "n1", "down")
+            story.change_instance(100, service, "n1", "up")
+        story.incident(3000, 2900, "old:8080 on n1 went down", ["n1"], ["old"])
+        self.open(story, ago(story, 200))
+        self.expect(HEADLINE, "All instances of old are down.*")
+
+    def test_in_the_past_a_lost_instance_ends_with_its_member(self):
+        story = stories.phases()
+        story.change(100, "n6", "left")
+        story.services = [each for each in story.services if "delisted" not in each]
+        for seconds, names in (200, "mail; shop; prices"), (50, "shop; prices"):
+            self.open(story, ago(story, seconds) + "&span=1h#/services")
+            self.expect(rows("services", "Name"), names)
 
     def test_the_incident_of_a_removed_instance_is_not_ongoing(self):
         story = stories.well()
@@ -296,13 +370,13 @@ class PageTest(unittest.TestCase):
 
     def test_it_waits_for_news_and_keeps_a_list_that_is_not_sent_again(self):
         story = stories.well()
-        story.serve("mail", "db-a1", "down", "exit code 1")
+        story.serve("mail", "db-a1", "down", "exit code 1", phase="broken")
         self.open(story)
         self.server.answered.clear()
-        for path in "/v1/services", "/v1/status":
-            self.assertTrue(self.server.wait_for(f"{path}?wait=3000ms&index=1", 304), path)
+        for path in "/v1/services?lost=1&", "/v1/status?":
+            self.assertTrue(self.server.wait_for(f"{path}wait=3000ms&index=1", 304), path)
         self.expect(HEADLINE, "All instances of mail are down.*")
-        story.services[0].update(status="up", reason="")
+        story.change_instance(0, "mail", "db-a1", "up")
         self.expect(HEADLINE, r"All 27 members are up\.")
 
     def test_it_goes_on_when_the_agent_has_no_room_for_a_wait(self):
@@ -345,7 +419,7 @@ class PageTest(unittest.TestCase):
 
     def test_a_service_that_is_down_everywhere_is_the_headline(self):
         story = stories.well()
-        story.serve("mail", "db-a1", "down", "exit code 1")
+        story.serve("mail", "db-a1", "down", "exit code 1", phase="broken")
         self.open(story)
         self.expect(HEADLINE, "All instances of mail are down. All 27 members are up.")
         self.browser.run("document.querySelector('#names [title=db-a1]').click()")

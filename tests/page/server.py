@@ -37,7 +37,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send(403, json.dumps({"error": self.server.story.refusal}).encode(),
                       "application/json")
             return
-        answer = self.server.story.answer(path)
+        answer = self.server.story.answer(path, "lost=1" in self.path)
         if "wait=" in self.path and self.server.is_full:
             error = {"error": {"code": "busy", "message": "too many reads are waiting"}}
             self.send(429, json.dumps(error).encode(), "application/json")

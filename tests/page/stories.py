@@ -76,27 +76,36 @@ class Story:
             "ongoing": not lasted, "failure": True, "summary": summary, "members": members,
             "services": list(services), "by": [] if services else ["web-a1"]})
 
-    def outage(self, ago, lasted, service, name, reason):
-        """An instance is down for so many seconds, or until now if `lasted` is None."""
+    def change_instance(self, ago, service, name, to, reason="", **condition):
+        """`condition` has the phase and the crashes."""
         instance = next(each for each in self.services
                         if (each["service"], each["member"]["name"]) == (service, name))
-        recovery = [(ago - lasted, "up", "")] if lasted else []
-        for when, to, why in [(ago, "down", reason), *recovery]:
-            self.own(when, f"service.{to}", member=instance["member"], to=to, reason=why,
-                     service={"name": service, "address": instance["address"], "tags": {}},
-                     **{"from": instance["status"]})
-            instance.update(status=to, reason=why, since=iso(self.start - when))
+        is_same = (instance["status"], instance["reason"]) == (to, reason)
+        self.own(ago, "instance.changed" if is_same else f"service.{to}", to=to, reason=reason,
+                 member=instance["member"], **{"from": instance["status"]},
+                 service={"name": service, "address": instance["address"], "tags": {}, **condition})
+        if instance["status"] != to:
+            instance["since"] = iso(self.start - ago)
+        instance.pop("phase", None)
+        instance.update(status=to, reason=reason, **condition)
+
+    def outage(self, ago, lasted, service, name, reason):
+        """An instance is broken for so many seconds, or until now if `lasted` is None."""
+        self.change_instance(ago, service, name, "down", reason, phase="broken")
+        if lasted:
+            self.change_instance(ago - lasted, service, name, "up")
         self.incident(ago, lasted, f"{service}:8080 on {name} went down: {reason}", [name],
                       [service])
 
-    def answer(self, path):
+    def answer(self, path, with_lost=False):
         """The answer to a GET, or None."""
         if path == "/v1/status":
             return self.answer_status()
         if path == "/v1/members":
             return {"cluster": "prod", "members": list(self.members.values())}
         if path == "/v1/services":
-            return {"version": "1", "services": self.services}
+            listed = [each for each in self.services if with_lost or "delisted" not in each]
+            return {"version": "1", "services": listed}
         if path == "/v1/history":
             events = sorted(self.events, key=lambda event: event["time"])
             return [{"id": f"1-{number}", **event} for number, event in enumerate(events)]
@@ -172,6 +181,33 @@ def shop():
     story.outage(3700, 300, "prices", "db-a2", "ledger offline")
     story.outage(1500, 240, "shop", "web-a2", "HTTP status 503")
     story.outage(700, None, "mail", "db-a1", "the application failed with exit code 1")
+    return story
+
+
+def phases():
+    """An instance in each phase, two crash loops, and a host that failed 20 minutes ago."""
+    story = Story([f"n{number}" for number in range(1, 7)], lambda *_: {})
+    for name in story.members:
+        story.serve("shop", name)
+    story.serve("mail", "n6")
+    story.fail(1200, "n6", "host unreachable", ("n1",))
+    for service in "shop", "mail":
+        story.change_instance(1200, service, "n6", "down", "the member failed", phase="lost")
+    for instance in story.services[-2:]:
+        instance["delisted"] = True
+    for name, phase in ("n2", "starting"), ("n3", "stopped"), ("n4", "broken"):
+        story.change_instance(60, "shop", name, "down", "connection refused", phase=phase)
+    story.services[4].update(crashes=4)
+    story.serve("prices", "n1", crashes=15, crashes_inferred=True)
+    return story
+
+
+def slow_release():
+    """It missed its start period 300 s ago, without a service.* event."""
+    story = Story(["n1", "n2"], lambda *_: {})
+    story.serve("shop", "n2", "down", "HTTP status 500", phase="starting",
+                since=iso(story.start - 390))
+    story.outage(300, None, "shop", "n2", "HTTP status 500")
     return story
 
 
@@ -283,7 +319,7 @@ def hostile():
                   lambda name, number: {ATTACK: ATTACK, "zone": f"{ATTACK}{number % 2}"})
     story.fail(60, ATTACK, ATTACK, (ATTACK,))
     story.status["cluster"] = ATTACK
-    story.serve(ATTACK, "web-1", "down", ATTACK)
+    story.serve(ATTACK, "web-1", "down", ATTACK, phase="broken")
     story.services[0].update(tags={ATTACK: ATTACK}, zone=ATTACK)
     story.incident(60, None, ATTACK, ["web-1", ATTACK], [ATTACK])
     story.retained = [{"time": iso(story.start), "type": "user", "name": "x", "key": ATTACK,
@@ -309,8 +345,9 @@ def inventory():
     """10,000 members and 30,000 instances."""
     story = large(10000)
     for number, (name, member) in enumerate(story.members.items()):
-        state = ("down", "the member failed") if member["status"] == "failed" else ()
+        lost = {"status": "down", "reason": "the member failed", "phase": "lost"}
+        state = lost if member["status"] == "failed" else {}
         for service in "exporter", f"shop-{number % 7}", f"job-{number % 301}":
-            story.serve(service, name, *state, tags={"v": str(number % 3)},
+            story.serve(service, name, **state, tags={"v": str(number % 3)},
                         zone=member["tags"]["zone"])
     return story

@@ -13,7 +13,8 @@ const BOX = 1000; // width of the picture in its own units
 const LEGENDS = {
   member: { alive: 'alive', suspect: 'suspect (unresponsive)', failed: 'failed',
     away: 'away (planned)', left: 'left', restart: 'restarted', unknown: 'no data' },
-  instance: { alive: 'up', away: 'draining', failed: 'down', left: 'stopped', unknown: 'no data' },
+  instance: { alive: 'up', away: 'draining', failed: 'broken or lost',
+    left: 'starting or stopped', unknown: 'no data' },
 };
 
 const open = new Set(); // groups that show all their members

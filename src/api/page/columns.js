@@ -5,10 +5,10 @@ import { href, hrefAt, route } from './route.js';
 import { duration, number, utc } from './story.js';
 import { Table } from './table.js';
 
-// Statuses in sort order, with their colors.
-const TONES = { down: 'bad', failed: 'bad', degraded: 'warn', suspect: 'warn', draining: 'planned',
-  away: 'planned', leaving: 'planned', starting: '', unknown: '', up: 'good', alive: 'good',
-  stopped: '', left: '' };
+// Statuses and phases in sort order, with their colors.
+const TONES = { broken: 'bad', lost: 'bad', down: 'bad', failed: 'bad', degraded: 'warn',
+  unstable: 'warn', suspect: 'warn', draining: 'planned', away: 'planned', leaving: 'planned',
+  starting: '', unknown: '', up: 'good', alive: 'good', stopped: '', left: '' };
 const ORDER = Object.keys(TONES);
 const LINKS_MAX = 4; // in one cell
 
@@ -65,8 +65,15 @@ function few(items, show = String) {
 
 const field = (title, cell) => ({ title, value: (row) => row[title.toLowerCase()], cell });
 const status = { title: 'Status', value: (row) => ORDER.indexOf(row.status),
-  cell: (row) => badge(row.status,
-    row.status === 'down' && row.hasFailed === false ? '' : undefined) };
+  cell: (row) => badge(row.status) };
+const statusAndPhase = { title: 'Status',
+  value: (row) => ORDER.indexOf(row.isLooping && !row.hasFailed ? 'unstable'
+    : row.phase ?? row.status),
+  cell: (row) => (row.status === 'down'
+    ? badge(row.phase ? `down: ${row.phase}` : 'down', TONES[row.phase] ?? '')
+    : badge(row.status)) };
+const reason = field('Reason', (row) => [row.reason, row.reason && row.crashes && ' ',
+  row.crashes && badge(row.crashes, 'warn')]);
 const since = { title: 'Since', value: (row) => row.since || 0, cell: sinceCell };
 const tags = { title: 'Tags', value: (row) => tagsOf(row).join(),
   cell: (row) => chips(tagsOf(row)) };
@@ -75,7 +82,7 @@ export const problems = new Table('problems', 'status', [
   field('Name', (row, data) => [row.hosts ? serviceLink(row.name) : memberLink(row, data), ' ',
     h('small', {}, ...row.hosts
       ? ['service on ', ...few(row.hosts, (each) => memberLink(each, data))] : ['member'])]),
-  status, field('Reason'), since]);
+  status, reason, since]);
 
 export const services = new Table('services', 'status', [
   field('Name', (row) => serviceLink(row.name)), status,
@@ -89,7 +96,7 @@ export const instances = new Table('instances', 'status', [
   field('Service', (row) => serviceLink(row.service)),
   { title: 'Host', value: (row) => row.member.name,
     cell: (row, data) => memberLink(row.member, data) },
-  status, field('Address'), since, field('Reason'),
+  statusAndPhase, field('Address'), since, reason,
   { title: 'Weight', value: (row) => row.weight ?? 1 }, field('Zone'), tags]);
 
 export const members = new Table('members', 'status', [

@@ -5,13 +5,20 @@ import { collator, explain, instanceId } from './story.js';
 
 /** @typedef {import('./story.js').Story} Story */
 
-// See src/model/service_reasons.h. `failing` alone would miss older hosts and failed members.
-const STOPPED = /^(exit code 0|it was removed|the member left|the application stopped .*)$/;
-const UNCHECKED = 'not checked yet';
+// See src/model/phase.h and src/member/services/lifecycle.h.
+const CRASH_LOOP = 3;
+const CRASHES_MAX = 15;
+const FORGET_CRASHES_MS = 600_000;
 
-/** @type {(instance: object) => boolean} False if it is starting, or was stopped on purpose. */
-const hasFailed = ({ status, reason }) =>
-  status === 'down' && reason !== UNCHECKED && !STOPPED.test(reason);
+/** @type {(instance: {phase?: string}) => boolean} */
+const hasFailed = ({ phase }) => phase === 'broken' || phase === 'lost';
+
+/** @type {(instance: object) => string} A health check cannot tell whether an outage is a crash. */
+function describeCrashes({ crashes, crashes_inferred: isInferred }) {
+  if (!crashes) return '';
+  const times = `${crashes} times${crashes < CRASHES_MAX ? '' : ' or more'}`;
+  return `${isInferred ? 'went down' : 'crashed'} ${crashes === 1 ? 'once' : times}`;
+}
 
 /** @type {(rows: object[], keyOf: (row: object) => string) => Map<string, object[]>} */
 function group(rows, keyOf) {
@@ -42,40 +49,72 @@ export function listMembers(story, at) {
   });
 }
 
-/** @type {(listed: object[], story: Story, at: number) => object[]} Undoes later changes. */
-export function rewind(listed, story, at) {
+/**
+ * An event does not include the previous phase. Before the first one, the incidents and the
+ * member's status tell whether a down instance had failed.
+ * @type {(history: object, story: Story, incidents: object[]) => string|undefined}
+ */
+function firstPhase({ service, member, changes: [{ t, from }] }, story, incidents) {
+  if (from !== 'down') return undefined;
+  if (story.members.get(member.id)?.changes[0]?.from === 'failed') return 'lost';
+  const wasBroken = incidents.some(({ failure, began, ended, services, members }) =>
+    failure && began < t && !(ended < t) && services.includes(service) &&
+    members.includes(member.name));
+  return wasBroken ? 'broken' : undefined;
+}
+
+/**
+ * Undoes the changes after `at`.
+ * @type {(listed: object[], story: Story, incidents: object[], at: number) => object[]}
+ */
+export function rewind(listed, story, incidents, at) {
   const past = new Map(listed.filter((each) => Date.parse(each.since) <= at)
     .map((each) => [instanceId(each.service, each.address, each.member), each]));
   for (const [id, history] of story.instances) {
     const status = story.stateAt(history, at);
-    const { event } = history.changes.findLast((each) => each.t <= at) ?? {};
-    if (!status || (past.has(id) && !event)) continue;
-    past.set(id, { ...past.get(id), ...history, status, reason: event?.reason ?? '',
-      since: event?.time, zone: history.member.tags?.zone });
+    if (!status) continue;
+    const earlier = history.changes.filter((each) => each.t <= at);
+    const { t, event } = earlier.at(-1) ?? {};
+    const phase = event ? event.service.phase : firstPhase(history, story, incidents);
+    // No event reports that a lost instance has disappeared together with its member.
+    const host = story.members.get(history.member.id);
+    if (phase === 'lost' && (!host || (story.stateAt(host, at) ?? 'left') === 'left')) continue;
+    const since = earlier.findLast((each) => each.from !== each.to)?.event.time;
+    past.set(id, { ...past.get(id), ...history, status, phase, zone: history.member.tags?.zone,
+      reason: (event ?? past.get(id))?.reason ?? '', since: since ?? past.get(id)?.since,
+      crashes: at - t < FORGET_CRASHES_MS ? event.service.crashes : 0,
+      crashes_inferred: true }); // events do not tell
   }
   return [...past.values()];
 }
 
 /** @type {(entry: [string, object[]]) => object} */
 function summarize([name, instances]) {
-  const counts = { up: 0, draining: 0, down: 0, unknown: 0 };
-  for (const { status } of instances) counts[status in counts ? status : 'unknown'] += 1;
+  const counts = { up: 0, draining: 0, starting: 0, stopped: 0, broken: 0, lost: 0, down: 0,
+    unknown: 0 };
+  for (const { status, phase = status } of instances) {
+    counts[phase in counts ? phase : 'unknown'] += 1;
+  }
   const failed = instances.filter((each) => each.hasFailed);
-  let status = ['up', 'draining', 'unknown'].find((each) => counts[each]) ??
-    (instances.some((each) => each.reason === UNCHECKED) ? 'starting' : 'stopped');
+  // Those in a crash loop that are not down with a failure right now.
+  const unstable = instances.filter((each) => each.isLooping && !each.hasFailed);
+  let status = ['up', 'draining', 'unknown', 'starting'].find((each) => counts[each]) ?? 'stopped';
+  if (unstable.length) status = 'unstable';
   if (failed.length) status = counts.up ? 'degraded' : 'down';
   const zones = [...new Set(instances.map((each) => each.zone))].filter(Boolean).sort();
   const hosts = [...new Map(instances.map(({ member }) => [member.id, member])).values()];
-  return { name, instances, counts, failed, status, zones, hosts };
+  return { name, instances, counts, failed, unstable, status, zones, hosts };
 }
 
 /** @param {object[]} listed The instances of GET /v1/services. */
 export function listServices(listed) {
   const instances = listed.map((each) => {
-    const { service, member, address, status, reason, zone, weight, tags } = each;
-    return { service, member, address, status, reason, zone, weight, tags,
+    const { service, member, address, status, phase, reason, zone, weight, tags } = each;
+    const crashes = describeCrashes(each);
+    return { service, member, address, status, phase, reason, crashes, zone, weight, tags,
       since: Date.parse(each.since), hasFailed: hasFailed(each),
-      text: searchText([service, member.name, address, status, reason],
+      isLooping: each.crashes >= CRASH_LOOP,
+      text: searchText([service, member.name, address, status, phase, reason, crashes],
         zone ? { zone, ...tags } : tags) };
   }).sort((a, b) => collator.compare(a.member.name, b.member.name));
   const services = [...group(instances, (each) => each.service)].map(summarize)
@@ -84,32 +123,40 @@ export function listServices(listed) {
 }
 
 /**
- * What is broken. The instances of a service that failed for the same reason share a row. Those
- * that failed with their member are omitted, unless the whole service is down.
+ * What needs attention. The instances of a service that have the same problem share a row. Lost
+ * ones are omitted unless the whole service is down, because their member has a row.
  * @type {(members: object[], services: object[]) => object[]}
  */
 export function listProblems(members, services) {
-  const ofServices = services.flatMap(({ name, status, failed }) =>
-    [...group(failed, (each) => each.reason)]
-      .filter(([reason]) => status === 'down' || !reason.startsWith('the member '))
-      .map(([reason, all]) => ({ name, status, reason, hosts: all.map((each) => each.member),
-        since: all.reduce((first, each) => Math.min(first, each.since), Infinity) })));
+  const ofServices = services.flatMap(({ name, status, failed, unstable }) => {
+    const shown = failed.filter((each) => status === 'down' || each.phase !== 'lost');
+    const groups = group([...shown, ...unstable],
+      ({ phase, reason, crashes }) => [phase, reason, crashes].join());
+    return [...groups.values()].map((all) => ({ name, status, reason: all[0].reason,
+      crashes: all[0].crashes, hosts: all.map((each) => each.member),
+      since: all.reduce((first, each) => Math.min(first, each.since), Infinity) }));
+  });
   return ofServices.concat(members.filter((each) => ['failed', 'suspect'].includes(each.status)));
 }
 
-/** @type {(instances: object[], story: Story) => object[]} The rows of a service's timeline. */
-export function listTimelines(instances, story) {
+/**
+ * The rows of a service's timeline.
+ * @type {(instances: object[], story: Story, incidents: object[]) => object[]}
+ */
+export function listTimelines(instances, story, incidents) {
   const byHost = group(instances, (each) => each.member.id);
   const states = { up: 'alive', draining: 'away', down: 'left', unknown: 'left' };
   const stateOf = (each) => (hasFailed(each) ? 'failed' : states[each.status]);
   return instances.map((instance) => {
-    const { service, address, member, zone, tags, status, since } = instance;
-    const recorded = story.instances.get(instanceId(service, address, member))?.changes ?? [];
-    const changes = recorded.map(({ t, from, to, event }) =>
-      ({ t, from: stateOf({ status: from, reason: '' }), to: stateOf({ ...event, status: to }) }));
-    if (!recorded.length || since > recorded.at(-1).t) {
-      changes.push({ t: since, to: instance.hasFailed ? 'failed' : states[status] });
+    const { service, address, member, zone, tags, since } = instance;
+    const history = story.instances.get(instanceId(service, address, member));
+    const changes = history?.changes.map(({ t, to, event }) =>
+      ({ t, to: stateOf({ status: to, phase: event.service.phase }) })) ?? [];
+    if (history) {
+      changes[0].from =
+        stateOf({ status: history.changes[0].from, phase: firstPhase(history, story, incidents) });
     }
+    if (!history || since > changes.at(-1).t) changes.push({ t: since, to: stateOf(instance) });
     const port = byHost.get(member.id).length > 1 ? address.slice(address.lastIndexOf(':')) : '';
     return { id: member.id, name: member.name + port, changes,
       tags: zone ? { zone, ...tags } : tags };

@@ -61,17 +61,21 @@ async function get(path, last = {}) {
 }
 
 // Waits for news. A hidden tab only pauses: a browser has six connections for all its tabs.
-async function next(name) {
+async function next(name, ...parameters) {
   const last = reads[name];
+  const read = (...more) => {
+    const query = [...parameters, ...more].join('&');
+    return get(`v1/${name}${query && '?'}${query}`, last);
+  };
   if (last.index && document.hidden) await pause(1000);
   else if (last.index) {
     try {
-      return await get(`v1/${name}?wait=${WAIT_MS}ms&index=${last.index}`, last);
+      return await read(`wait=${WAIT_MS}ms`, `index=${last.index}`);
     } catch (error) {
       if (error.refusal?.code !== 'busy') throw error;
     }
   }
-  return get(`v1/${name}`, last);
+  return read();
 }
 
 // The history can be missing, for example when the disk is full. The list still says what is now.
@@ -135,7 +139,7 @@ async function update() {
 async function readServices() {
   if (still !== null && reads.services.isRead) return;
   await pause(services.length / 10); // a long list takes megabytes for each change
-  services = (await next('services'))?.services ?? services;
+  services = (await next('services', 'lost=1'))?.services ?? services;
 }
 
 async function readStatus() {
@@ -248,7 +252,8 @@ const membersOf = memo((_sorted) => {
   const ranked = [...members, ...members.filter((each) => each.status === 'alive')];
   return { members, named: new Map(ranked.map((each) => [each.name, each])) };
 });
-const servicesOf = memo((list) => listServices(still === null ? list : rewind(list, story, still)));
+const servicesOf = memo((list) =>
+  listServices(still === null ? list : rewind(list, story, incidents, still)));
 
 // Everything that the views show.
 function collect(t) {

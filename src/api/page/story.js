@@ -275,13 +275,16 @@ export function headline(moment, agent, now, services) {
   const who = (some) => (some.length > NAMES_MAX ? many(some.length, 'service') : name(some));
   const down = services.filter((each) => each.status === 'down');
   if (down.length) {
-    const lead = down.every((each) => each.counts.down === each.instances.length)
+    const lead = down.every(({ instances }) => instances.every((each) => each.status === 'down'))
       ? `All instances of ${who(down)} are down.` : `No instance of ${who(down)} is up.`;
     return { ...members, tone: 'bad', lead, rest: `${members.lead} ${members.rest}`.trim() };
   }
   const degraded = services.filter((each) => each.status === 'degraded');
   const count = degraded.reduce((sum, each) => sum + each.failed.length, 0);
-  if (!count || members.tone !== 'good' || members.aside) return members;
-  return { ...members,
-    aside: `${many(count, 'instance')} of ${who(degraded)} ${count > 1 ? 'are' : 'is'} down.` };
+  if (members.tone !== 'good' || members.aside) return members;
+  const unstable = services.filter((each) => each.unstable.length);
+  const aside = [
+    count && `${many(count, 'instance')} of ${who(degraded)} ${count > 1 ? 'are' : 'is'} down.`,
+    unstable.length && `${who(unstable)} ${unstable.length > 1 ? 'keep' : 'keeps'} going down.`];
+  return { ...members, aside: aside.filter(Boolean).join(' ') };
 }

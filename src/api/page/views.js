@@ -15,8 +15,8 @@ const TAGS_MAX = 12; // offered as filters above the instances of a service
 const NO_SERVICES = 'No services are registered. Use "muster run" to register one.';
 
 const problemsOf = memo(listProblems);
-const timelinesOf = memo((all, matches, story, _lastEvent) =>
-  listTimelines(matches ? all.filter(matches) : all, story));
+const timelinesOf = memo((all, matches, story, known, _lastEvent) =>
+  listTimelines(matches ? all.filter(matches) : all, story, known));
 const anyInstance = memo((matches) => matches && ((service) => service.instances.some(matches)));
 const commonTags = memo(({ instances }) => {
   const counts = new Map();
@@ -49,7 +49,7 @@ const runsAny = ({ byMember, named }, hosts, names) => hosts.some((host) =>
 
 /** @type {(data: object, size: number, holds?: Function) => string} */
 function incidents(data, size, holds = () => true) {
-  // The removal of an instance that is already down is not an event, so it ends no incident.
+  // Before 1.1.0, the removal of a down instance could leave its incident open.
   const isUnlisted = (each) =>
     each.ongoing && each.services.length && !runsAny(data, each.members, each.services);
   const all = data.incidents.map((each) =>
@@ -63,7 +63,7 @@ function incidents(data, size, holds = () => true) {
 /** @type {(label: string, view: string, rows: object[]) => HTMLElement} */
 function total(label, view, rows) {
   const counts = { up: 0, alive: 0 };
-  for (const { status } of rows) counts[status] = (counts[status] ?? 0) + 1;
+  for (const { status, phase = status } of rows) counts[phase] = (counts[phase] ?? 0) + 1;
   const parts = Object.entries(counts).filter(([, count]) => count)
     .map(([status, count]) => `${number(count)} ${status}`);
   return h('a', { className: 'card', href: href(view) }, h('span', {}, label),
@@ -89,7 +89,8 @@ function service(data, name, matches) {
   return [title(name, found.status, facts), past,
     ui.instances.draw(found.instances, data,
       { omit: 'Service', matches, empty: 'No instances match.' }),
-    drawChart(data, timelinesOf(found.instances, matches, data.story, data.story.last),
+    drawChart(data,
+      timelinesOf(found.instances, matches, data.story, data.incidents, data.story.last),
       'instance')];
 }
 
