@@ -26,6 +26,11 @@ def the_api_has_registered_it(page):
     assert '"service":"cache"' in page.output, page.output
 
 
+@after("deregister cache:6379")
+def an_instance_that_was_never_up_is_retired(page):
+    assert "cache is retired" in page.output, page.output
+
+
 @after("--reason 'new disk'")
 def all_hosts_see_the_maintenance(page):
     page.web2.expect("muster services front --status draining -o wide", "new disk")
