@@ -31,6 +31,14 @@ export interface Service {
   weight?: number;
   /** It is down on a live member, and was not stopped. */
   failing?: boolean;
+  /** Only if it is down; 'broken' and 'lost' need attention. Agents before 1.1.0 omit it. */
+  phase?: 'starting' | 'stopped' | 'broken' | 'lost';
+  /** How often it has crashed, up to 15. It is reset after ten minutes without a crash. */
+  crashes?: number;
+  /** `crashes` includes outages that only a health check has seen. */
+  crashes_inferred?: boolean;
+  /** It is listed only because of the filter `lost`. */
+  delisted?: boolean;
   /** Why it is down, or in maintenance. */
   reason: string;
   since: string;
@@ -139,6 +147,8 @@ export interface ServiceFilter extends Near, Cancellable {
   tag?: string | string[];
   /** The name or id of a member. */
   member?: string;
+  /** Includes instances whose members failed over ten minutes ago. Requires a 1.1.0 agent. */
+  lost?: boolean;
 }
 
 export interface SendOptions extends Cancellable {
@@ -348,7 +358,7 @@ export class Muster {
   owner(key: string, filter?: OwnerFilter): Promise<Owner>;
   /** The first owners of a key, by name. They are in different zones if there are enough. */
   owners(key: string, filter?: OwnersFilter): Promise<List<KeyOwner>>;
-  /** As `watch`, for services. */
+  /** As `watch`, for services. A change of only `phase`, `crashes` or `delisted` yields nothing. */
   watchServices(filter?: ServiceFilter): AsyncGenerator<List<Service>, never, void>;
 
   /**
