@@ -84,6 +84,8 @@ class PageTest(unittest.TestCase):
         # If its first requests take 5 s, the page reports that until they succeed.
         self.assertTrue(self.browser.wait(f"!/^(Connecting|No response)/.test({text})"),
                         "it shows nothing")
+        # When its history is full, Chromium drops the entries that a script has just added.
+        self.browser.call("Page.resetNavigationHistory")
 
     def shown(self, script):
         """The value of the script, at a moment when a stall has not hidden the picture."""
