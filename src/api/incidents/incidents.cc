@@ -377,7 +377,7 @@ void Finder::TakeService(EventAnswer event) {
   } else if (event.type == model::kInstanceChanged || phase == model::Phase::kStarting) {
     EndInstanceFailure(event, kind == model::ReasonKind::kRemoved);
     Return(event);  // ends a drain
-  } else if (phase == model::Phase::kLost && !is_member_in_trouble) {
+  } else if (phase == model::Phase::kLost && !is_member_in_trouble && event.from != "down") {
     FailInstance(event, service);  // the events of its member are not in this history
   } else if (phase == model::Phase::kLost || kind == model::ReasonKind::kAwayMember ||
              kind == model::ReasonKind::kLeftMember) {
