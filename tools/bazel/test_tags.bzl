@@ -18,6 +18,7 @@ _HERMETIC = [
     "bench/baselines",
     "bench/gauntlet",
     "tests/compat/formats",
+    "tests/lifecycle",
     "tests/property",
     "tests/referee",
     "tests/scenario",

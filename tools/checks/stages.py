@@ -109,7 +109,8 @@ STAGES = {
                      Script("tools/bazel/test Bazel7Test Bazel9Test", only_with="micromamba")),
     "editor": Stage("clangd works with tools/compile-commands",
                     Script("tools/checks/test editor_test", False)),
-    "long-sweeps": Stage("further seeds of the simulator", Bazel(targets="//tests:long_sweeps")),
+    "long-sweeps": Stage("further seeds of the simulator and the lifecycle checker",
+                         Bazel(targets="//tests:long_sweeps")),
     "long-threads": Stage("further tests under the thread sanitizer", Bazel(
         targets=f"//tests/store/... {_unit_tests('agent member store')}", command=_THREADS)),
     "long-checked": Stage("further tests under the other sanitizers", Bazel(

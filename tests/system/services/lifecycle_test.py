@@ -238,7 +238,8 @@ class LifecycleTest(RackTest):
                                       {(name, "crash_loop") for name in looping})
             until(lambda: broken - {name for each in failures(host) if each["ongoing"]
                                     for name in each["services"]}, set())
-            assert {name for each in failures(host) for name in each["services"]} <= broken | looping
+            accused = {name for each in failures(host) for name in each["services"]}
+            assert accused <= broken | looping
             events = map(json.loads, host.run("history -o jsonl")[1].splitlines())
             assert {each["type"] for each in events if "never_up.run" in
                     each.get("service", {}).get("name", "")} == {"instance.changed"}

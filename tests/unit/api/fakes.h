@@ -147,9 +147,10 @@ class FakeDns : public Dns {
 class FakeBackend : public Backend {
  public:
   // This member is "n1" with id 0...01, epoch 3; others are added as n2, n3, ...
-  explicit FakeBackend(AgentInfo info = {"0.1.0", "lan", TimePoint::FromMicros(1'000'000)})
-      : Backend({&events, &past, &directory, &all_keys, &inquiry, nullptr, &keys, &folder_state,
-                 &handler_stats, nullptr, nullptr, &asking},
+  explicit FakeBackend(AgentInfo info = {"0.1.0", "lan", TimePoint::FromMicros(1'000'000)},
+                       ServiceDirectory* services = nullptr)
+      : Backend({&events, &past, services != nullptr ? services : &directory, &all_keys, &inquiry,
+                 nullptr, &keys, &folder_state, &handler_stats, nullptr, nullptr, &asking},
                 std::move(info)) {
     AddMember("n1");
   }
