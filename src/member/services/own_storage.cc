@@ -171,7 +171,9 @@ TimePoint OwnServices::FromSavedTime(int64_t unix_us) const {
 
 SavedServices OwnServices::saved() const {
   SavedServices saved;
-  SavedLifecycles lifecycles = {.was_away = is_away_ || was_away_};
+  const auto is_awaited = [](const auto& each) { return each.second.is_awaited; };
+  SavedLifecycles lifecycles = {
+      .was_away = is_away_ || (was_away_ && std::ranges::any_of(services_, is_awaited))};
   saved.saved_us = host_->UnixMicros();
   const int64_t offset_us = saved.saved_us - host_->Now().micros();
   for (const auto& [key, own] : services_) {
