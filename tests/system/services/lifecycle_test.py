@@ -36,7 +36,9 @@ def rows(host):
 
 
 def failures(host):
-    return [each for each in host.get("/v1/incidents")["incidents"] if each["failure"]]
+    """The failures of instances. A pause of the agent is a failure too, but has no service."""
+    incidents = host.get("/v1/incidents")["incidents"]
+    return [each for each in incidents if each["failure"] and each["services"]]
 
 
 def problems(host):
