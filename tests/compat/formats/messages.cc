@@ -359,6 +359,32 @@ void AddMatchReports(Messages& messages) {
   messages["reports/tree_answer"] = OfGuest(events::TreeAnswer{{}, 7, 9, {mark}, false, {11, 5}});
 }
 
+// What version 11 of the formats has added: the phase and the crashes of an instance.
+void AddLifecycles(Messages& messages) {
+  using model::Phase;
+  const auto write = [](const auto& set) { return member::EncodeServices(set, kNow); };
+  const auto read = [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); };
+  member::ServiceSet services = {{"web", 1, model::ServiceStatus::kUp, "", kThen, {}}};
+  services[0].condition.crashes = model::Condition::kCrashesMax;
+  const auto add_down = [&services](model::Listing listing, const model::Condition& condition) {
+    const auto port = static_cast<uint16_t>(services.size() + 1);
+    services.push_back({"web", port, model::ServiceStatus::kDown, "why", kThen, {}});
+    services.back().listing = listing;
+    services.back().condition = condition;
+  };
+  for (const Phase phase : {Phase::kStarting, Phase::kStopped, Phase::kBroken}) {
+    add_down(model::Listing::kStays, {.phase = phase});
+  }
+  add_down(model::Listing::kStays, {.phase = Phase::kBroken, .is_overdue = true});
+  add_down(model::Listing::kStays, {.phase = Phase::kStopped, .is_overdue = true});
+  add_down(model::Listing::kStays,
+           {.phase = Phase::kBroken, .crashes = 3, .has_inferred_crashes = true});
+  messages["lifecycle/listing_bytes"] = Sample(services, write, read);
+  add_down(model::Listing::kExpires, {.phase = Phase::kStopped});
+  add_down(model::Listing::kExpires, {.phase = Phase::kBroken});
+  messages["lifecycle/ended_instances"] = Sample(services, write, read);
+}
+
 // What level 6 has added for events.
 void AddSixth(Messages& messages) {
   namespace events = core::events;
@@ -441,6 +467,7 @@ Messages AllMessages() {
   AddSixth(messages);
   AddQueries(messages);
   AddMatchReports(messages);
+  AddLifecycles(messages);
   return messages;
 }
 
