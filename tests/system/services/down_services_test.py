@@ -54,10 +54,12 @@ def failing(host):
 
 def restart_an_hour_later(host):
     host.stop()
-    saved = json.loads(read(f"{host.data}/services.json"))
-    for each in saved["services"]:
-        each["since_us"] -= 3600 * 10**6
-    write(f"{host.data}/services.json", json.dumps(saved), 0o600)
+    files = [f"{host.data}/{name}.json" for name in ("services", "extended")]
+    for path in filter(os.path.exists, files):
+        saved = json.loads(read(path))
+        for each in saved["services"]:
+            each["since_us"] -= 3600 * 10**6
+        write(path, json.dumps(saved), 0o600)
     host.start()
 
 
