@@ -108,6 +108,15 @@ test('services', PATIENCE, async () => {
   const held = await api.call('putService', { name: 'a:80', hold: true, notices: true, body: {} });
   assert.equal((await next(held)).service, 'a');
   await held.return();
+  const overdue = await api.call('putService', {
+    name: 'slow:80', hold: true, crash: true, overdue: true,
+    body: { status: 'down', start_period: '5m' },
+  });
+  assert.equal((await next(overdue)).phase, 'broken');
+  await overdue.return();
+  await until('the disconnect counts as a crash', async () => (
+    await api.call('listServices', { name: 'slow', lost: true })).services[0].crashes === 1);
+  assert.equal((await api.call('removeService', { name: 'slow:80' })).retired, true);
   const choice = { tag: ['v=2', 'v!=1'], negation: true, near: true, near_min: 1 };
   const { services } = await api.call('listServices',
     { name: 'web', status: ['up', 'draining'], member: 'n1', ...choice });
@@ -130,7 +139,9 @@ test('services', PATIENCE, async () => {
   const out = await api.call('beginMaintenanceOfAll', { body: { reason: 'reboot' } });
   assert.ok(out.services.some((each) => each.reason === 'maintenance (all): reboot'));
   assert.ok((await api.call('endMaintenanceOfAll')).services.some((each) => each.status === 'up'));
+  await api.call('retireService', { name: 'web', expect: 409 });
   await api.call('removeService', { name, address: '' });
+  assert.equal((await api.call('retireService', { name: 'web' })).service, 'web');
 });
 
 test('events', PATIENCE, async () => {
