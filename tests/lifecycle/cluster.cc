@@ -82,7 +82,8 @@ void Cluster::Gossip() {
     for (int other = 0; other < kHosts; ++other) {
       if (other == host || !agent(other).is_running()) continue;
       for (const Update& update : updates) {
-        if (&update != &updates.back() && rng_.Chance(1, 2)) continue;
+        const bool was_held_back = update.sent_at < now_;
+        if (&update != &updates.back() && (was_held_back || rng_.Chance(1, 2))) continue;
         agent(other).Receive(host, update, rng_.Chance(2, 3));
       }
     }

@@ -139,7 +139,8 @@ void Truth::Reported(const InstanceId& id, const Report& report) {
   }
   if (report.kind == Report::kCrashed) return Crash(id, report.reason);
   if (instance.is_down() && instance.reason == report.reason) return;
-  if (report.kind == Report::kOverdue) instance.is_slow_start = instance.reason.empty();
+  const bool is_new = instance.is_down() && instance.reason.empty();
+  if (report.kind == Report::kOverdue) instance.is_slow_start = is_new;
   const bool is_planned = report.kind == Report::kExited || instance.state == State::kDraining ||
                           instance.state == State::kStopped;
   if (instance.state == State::kHealthy && !is_planned) CountOutage(id, false);
