@@ -28,8 +28,7 @@ constexpr size_t kChecksumLineBytes = 9 + 16 + 1;
 // 64 peers of the longest form take less than 4 KiB, and twice 32 tags less than 2 KiB.
 constexpr size_t kOwnBytesMax = 16 * 1024;
 constexpr size_t kFileBytesMax = 4 * kOwnBytesMax;  // with the lines of later versions
-constexpr std::string_view kPlaceholder = "This file reserves space for a full disk.\n";
-constexpr size_t kPlaceholderBytes = 4096;
+constexpr size_t kReserveBytes = 4096;
 
 std::string ChecksumLine(std::string_view body) {
   const uint64_t checksum = XXH3_64bits(body.data(), body.size());
@@ -73,7 +72,7 @@ bool ReadLine(std::string_view line, IdentityRecord* record) {
 // One version of the file. kNotFound: it is missing. kDataLoss: it is damaged.
 absl::StatusOr<IdentityRecord> LoadVersion(const std::string& path) {
   MUSTER_ASSIGN_OR_RETURN(std::optional<std::string> text, ReadSmallFile(path, kFileBytesMax));
-  if (!text || text->starts_with(kPlaceholder)) return absl::NotFoundError("no such file");
+  if (!text) return absl::NotFoundError("no such file");
   absl::StatusOr<IdentityRecord> record = DecodeIdentity(*text);
   seal::Wipe(&*text);
   Error error = Error::Of(record.status());
@@ -83,17 +82,17 @@ absl::StatusOr<IdentityRecord> LoadVersion(const std::string& path) {
 
 bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
 
-// Reserves space for WriteOverBackup() until there is a previous version. It does not sync.
-void ReserveBackup(const std::string& path) {
-  std::string text(kPlaceholder);
-  text.resize(kPlaceholderBytes, '\n');
+// Reserves space for WriteOver(). It does not sync.
+void Reserve(const std::string& path) {
+  std::string text = "This file reserves space for a full disk.";
+  text.resize(kReserveBytes, '\n');
   const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file.get() >= 0 && !WriteAll(file.get(), path, text).ok()) unlink(path.c_str());
 }
 
-// Like WriteDurably(), but reuses the blocks of the backup, so it also works on a full disk.
-bool WriteOverBackup(const std::string& backup, const std::string& path, std::string_view text) {
-  const Descriptor file(open(backup.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+// Like WriteDurably(), but reuses the blocks of `spare`, so it also works on a full disk.
+bool WriteOver(const std::string& spare, const std::string& path, std::string_view text) {
+  const Descriptor file(open(spare.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
   const auto size = static_cast<off_t>(text.size());
   struct stat info {};
   // After a crash during a save, the backup can be a hard link to the current version.
@@ -101,8 +100,8 @@ bool WriteOverBackup(const std::string& backup, const std::string& path, std::st
       info.st_blocks * S_BLKSIZE < size) {
     return false;
   }
-  return WriteAll(file.get(), backup, text).ok() && ftruncate(file.get(), size) == 0 &&
-         fsync(file.get()) == 0 && rename(backup.c_str(), path.c_str()) == 0;
+  return WriteAll(file.get(), spare, text).ok() && ftruncate(file.get(), size) == 0 &&
+         fsync(file.get()) == 0 && rename(spare.c_str(), path.c_str()) == 0;
 }
 
 }  // namespace
@@ -209,21 +208,23 @@ absl::Status IdentityFile::KeepPrevious() const {
 }
 
 absl::Status IdentityFile::Save(const IdentityRecord& record) {
-  const std::string fresh = path_ + ".new";
+  const std::string fresh = path_ + ".new", reserve = path_ + ".reserve";
   std::string text = EncodeIdentity(record);
   // Without a saved peer, a restarted agent would report a cluster of one, and give no warning.
   // A new cluster name must not be saved this way, because it depends on other files.
   const bool has_first_peers = current_ && current_->peers.empty() && !record.peers.empty() &&
                                current_->cluster == record.cluster;
   const absl::Status written = WriteDurably(fresh, text);
-  const bool is_rescued = absl::IsResourceExhausted(written) && has_first_peers &&
-                          WriteOverBackup(path_ + ".bak", fresh, text);
+  const bool is_rescued =
+      absl::IsResourceExhausted(written) && has_first_peers &&
+      (WriteOver(reserve, fresh, text) || WriteOver(path_ + ".bak", fresh, text));
   seal::Wipe(&text);
   if (!written.ok() && !is_rescued) return written;
   // A damaged current version must not replace a sound previous one.
   if (current_) MUSTER_RETURN_IF_ERROR(KeepPrevious());
   MUSTER_RETURN_IF_ERROR(RenameDurably(fresh, path_));
-  if (!current_) ReserveBackup(path_ + ".bak");
+  if (!current_ && record.peers.empty()) Reserve(reserve);
+  if (!record.peers.empty()) unlink(reserve.c_str());
   const bool has_new_tags =
       current_ && (current_->tags != record.tags || current_->set_tags != record.set_tags);
   current_ = record;

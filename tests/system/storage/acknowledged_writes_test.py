@@ -92,7 +92,7 @@ class AcknowledgedWritesTest(RackTest):
         host.stop()
         # A spare copy, which the agent writes again, and files that are empty in a healthy
         # folder, too.
-        silent = ("identity.bak", "lock", "presence.db.lock", "servers.jsonl")
+        silent = ("identity.bak", "identity.reserve", "lock", "presence.db.lock", "servers.jsonl")
         files = [each for each in sorted(os.listdir(host.data))
                  if os.path.isfile(f"{host.data}/{each}") and not each.endswith(("-wal", "-shm"))]
         assert {"events.db", "history.jsonl", "members.jsonl", "services.json"} <= set(files), files

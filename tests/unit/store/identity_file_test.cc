@@ -204,13 +204,13 @@ TEST_F(IdentityFileTest, SaveKeepsThePreviousVersion) {
   EXPECT_EQ(info.st_mode & 0777, 0600u);
 }
 
-TEST_F(IdentityFileTest, TheReservedBackupIsNoPreviousVersion) {
-  ASSERT_TRUE(IdentityFile(folder_).Save(Sample(1, 0)).ok());
-  ASSERT_TRUE(std::filesystem::exists(Path(".bak")));
-  std::filesystem::remove(Path());
-  const auto loaded = Load();
-  ASSERT_TRUE(loaded.ok()) << loaded.status();
-  EXPECT_TRUE(loaded->record.key == nullptr);
+TEST_F(IdentityFileTest, SpaceIsReservedUntilThereArePeers) {
+  IdentityFile file(folder_);
+  ASSERT_TRUE(file.Save(Sample(1, 0)).ok());
+  EXPECT_TRUE(std::filesystem::exists(Path(".reserve")));
+  EXPECT_FALSE(std::filesystem::exists(Path(".bak"))) << "older versions would read it";
+  ASSERT_TRUE(file.Save(Sample(2, 3)).ok());
+  EXPECT_FALSE(std::filesystem::exists(Path(".reserve")));
 }
 
 TEST_F(IdentityFileTest, DamagedVersionGivesWayToThePreviousOne) {
