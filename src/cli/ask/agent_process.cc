@@ -73,17 +73,26 @@ bool RunsBesideOtherJobs(pid_t process) {
   return false;
 }
 
+// Whether the process is blocked until a child exits, or may be. An application that has replaced
+// the entry script is not.
+bool WaitsForChild(pid_t process) {
+  std::string function;
+  std::ifstream(absl::StrCat("/proc/", process, "/wchan")) >> function;
+  return function.empty() || function == "0" || function.starts_with("do_wait") ||
+         function.find("sigsuspend") != std::string::npos;
+}
+
 // Process 1 of a container can be a script that waits for the agent. It does not wait for a command
 // that entered the container from outside, as with `docker exec`.
-bool MayEndContainer(pid_t agent) {
-  // A script inside the container may rely on the exit in its next step.
-  const bool is_in_script = getppid() != 0;
+// A script inside the container may rely on the exit in its next step.
+bool MayEndContainer(pid_t agent, bool is_in_script) {
   if (is_in_script && RunsBesideOtherJobs(agent)) return false;
   std::string init;
   std::ifstream("/proc/1/comm") >> init;
   const bool outlives_children =
       init == "systemd" || init == "supervisord" || init == "sleep" || init == "tail";
-  return !outlives_children && DescendsFromInit(agent) && !DescendsFromInit(getpid());
+  return !outlives_children && DescendsFromInit(agent) && !DescendsFromInit(getpid()) &&
+         WaitsForChild(runtime::ParentOf(agent));
 }
 
 // Returns 0 if the process is outside this PID namespace, and -1 after an error.
@@ -116,7 +125,8 @@ AgentProcess::AgentProcess(Context& context) {
   const pid_t agent = is_connected ? PeerProcess(connection) : -1;
   pidfd_ = OpenPeerProcess(connection, agent);
   close(connection);
-  if (pidfd_ < 0 || !MayEndContainer(agent)) return;
+  const bool is_in_script = getppid() != 0;
+  if (pidfd_ < 0 || !MayEndContainer(agent, is_in_script)) return;
   const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
   if (status.ok()) lock_.emplace(status->data_folder.path);
   if (!lock_ || !lock_->is_active()) close(std::exchange(pidfd_, -1));

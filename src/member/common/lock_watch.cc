@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 namespace muster::member {
 namespace {
@@ -12,12 +13,25 @@ store::Descriptor OpenLockFile(const std::string& data_directory) {
   return store::Descriptor(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
 }
 
+// The length of a watcher's record lock, if no process in the container waits for the watcher.
+constexpr off_t kWithoutWrapper = 1;
+
+// The record lock of a watcher. Its type is F_RDLCK only if there is one.
+struct flock FindWatcher(const std::string& data_directory) {
+  const store::Descriptor file = OpenLockFile(data_directory);
+  struct flock mark {};
+  mark.l_type = F_WRLCK;
+  fcntl(file.get(), F_OFD_GETLK, &mark);
+  return mark;
+}
+
 }  // namespace
 
 // A watcher holds a record lock, which is independent of the agent's flock().
 LockWatch::LockWatch(const std::string& data_directory) : file_(OpenLockFile(data_directory)) {
   struct flock mark {};
   mark.l_type = F_RDLCK;
+  mark.l_len = getppid() == 0 ? kWithoutWrapper : 0;  // the parent is outside the container
   is_active_ = file_.get() >= 0 && !IsReleased() && fcntl(file_.get(), F_OFD_SETLK, &mark) == 0;
 }
 
@@ -28,21 +42,18 @@ bool LockWatch::IsReleased() const {
 }
 
 bool HasLockWatcher(const std::string& data_directory) {
-  const store::Descriptor file = OpenLockFile(data_directory);
-  struct flock mark {};
-  mark.l_type = F_WRLCK;
-  return fcntl(file.get(), F_OFD_GETLK, &mark) == 0 && mark.l_type == F_RDLCK;
+  return FindWatcher(data_directory).l_type == F_RDLCK;
 }
 
 void AwaitLockWatchers(const std::string& data_directory) {
   constexpr int kWaitMaxMs = 1000;
-  constexpr int kPollMs = 10;
   // A wrapper of the watcher, such as `sh -c` or `timeout`, must still pass on its exit code.
   constexpr int kWrapperMs = 100;
-  for (int waited = 0; waited < kWaitMaxMs && HasLockWatcher(data_directory); waited += kPollMs) {
-    poll(nullptr, 0, kPollMs);
+  const bool has_wrapper = FindWatcher(data_directory).l_len != kWithoutWrapper;
+  for (int waited = 0; waited < kWaitMaxMs && HasLockWatcher(data_directory); ++waited) {
+    poll(nullptr, 0, 1);
   }
-  poll(nullptr, 0, kWrapperMs);
+  poll(nullptr, 0, has_wrapper ? kWrapperMs : 0);
 }
 
 }  // namespace muster::member

@@ -79,9 +79,10 @@ class LeaveTest(RackTest):
     def test_a_script_in_a_container_that_keeps_running_continues_after_the_agent_exits(self):
         host = self.rack.add()
         pid_file = f"{self.rack.folder}/pid"
-        _, enter = self.start_container(host, f"echo $! >{pid_file}; sleep 999; exit")
         script = f"{shlex.join(host.command('leave'))} && ! readlink /proc/$(cat {pid_file})/exe"
-        self.assertEqual(host.spawn(*enter, "sh", "-c", script).wait(DEADLINE), 0)
+        for job in "sleep 999; exit", "exec timeout 999 tail -f /dev/null", "exec perl -e sleep":
+            _, enter = self.start_container(host, f"echo $! >{pid_file}; {job}")
+            self.assertEqual(host.spawn(*enter, "sh", "-c", script).wait(DEADLINE), 0, job)
 
     def test_an_agent_can_start_right_after_a_leave_in_a_container(self):
         # A datastore that does not respond delays the exit.
