@@ -50,6 +50,10 @@ constexpr Duration kSameSignalWithin = Duration::Millis(100);
 // Keeps a flood of signals from filling the socket to `muster run`.
 constexpr size_t kHeldSignalsMax = 64;
 
+bool IsSuspension(int signal) {
+  return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
+}
+
 TimePoint MonotonicNow() { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }
 
 // Otherwise, killing `muster run` by its name or command line would kill the reaper, too.
@@ -157,6 +161,9 @@ class Reaper {
         stop_signals_.insert(number);
       }
       if (number == SIGCONT) DropSuspensions();
+      // The shell resumes the whole process group that the terminal has suspended.
+      if (number == SIGCONT && std::exchange(is_suspended_by_terminal_, false)) continue;
+      if (info.ssi_code == SI_KERNEL && IsSuspension(number)) is_suspended_by_terminal_ = true;
       // A signal from the terminal goes to the whole process group.
       if (info.ssi_code == SI_KERNEL || held_.size() == kHeldSignalsMax) continue;
       const TimePoint now = MonotonicNow();
@@ -178,9 +185,7 @@ class Reaper {
 
   // These signals suspend `muster run`, so it cannot report that it has received them too.
   void DropSuspensions() {
-    std::erase_if(held_, [](const HeldSignal& held) {
-      return held.number == SIGTSTP || held.number == SIGTTIN || held.number == SIGTTOU;
-    });
+    std::erase_if(held_, [](const HeldSignal& held) { return IsSuspension(held.number); });
   }
 
   // A server that has connections but no listener is already stopping.
@@ -333,6 +338,7 @@ class Reaper {
   std::set<int> stop_signals_;             // those that this process has received and not forwarded
   // The command sent the first of them, as `trap 'kill 0' EXIT` does when a script's server dies.
   bool has_stopped_itself_ = false;
+  bool is_suspended_by_terminal_ = false;
   std::optional<StopSequence> stop_;
   Duration timeout_;
   TimePoint waiting_since_;  // the command's exit or the start of the stop, whichever was later
