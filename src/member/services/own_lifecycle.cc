@@ -94,7 +94,7 @@ Service OwnServices::Publish(const Key& key, const Own& own) const {
   // only if other members could not tell it from the reason.
   const std::optional<Phase> phase = service.condition.phase;
   const bool is_implied = phase == model::PhaseOfReason(service.reason, false) &&
-                          phase == model::PhaseOfReason(service.reason, true);
+                          phase == model::PhaseOfReason(service.reason, own.has_drained);
   service.condition = {.phase = is_implied ? std::nullopt : phase};
   return service;
 }
@@ -106,6 +106,13 @@ TimePoint OwnServices::ExpiryOf(const Own& own) const {
   const bool is_down = own.order.status == ServiceStatus::kDown && !own.is_unchecked();
   if (!is_down || own.order.deregister_after == Duration::Zero()) return TimePoint::Never();
   return own.since + own.order.deregister_after;
+}
+
+void OwnServices::NoteDrains() {
+  for (auto& [key, own] : services_) {
+    const Phase phase = own.life.phase(DowntimeOf(key));
+    own.has_drained |= phase == Phase::kDraining || phase == Phase::kStopped;
+  }
 }
 
 void OwnServices::ScheduleTimer() {

@@ -391,6 +391,7 @@ ServiceSet OwnServices::set() const {
 }
 
 void OwnServices::Changed(bool is_urgent) {
+  NoteDrains();
   ScheduleTimer();
   options_.changed(is_urgent);
 }

@@ -113,6 +113,7 @@ class OwnServices {
     // Set from the end of its maintenance until the next result: the reason for which it drained.
     std::optional<std::string> drain_until_checked;
     Lifecycle life;
+    bool has_drained = false;  // other members may last have seen it draining or stopped
 
     runtime::CheckSource source() const {
       return owner == Owner::kConfig ? runtime::CheckSource::kConfigFile
@@ -156,6 +157,7 @@ class OwnServices {
   bool IsUnused(const Key& key, const Own& own) const;
   Service Publish(const Key& key, const Own& own) const;
   TimePoint ExpiryOf(const Own& own) const;
+  void NoteDrains();
   void ScheduleTimer();
   void HandleTimer();
 
