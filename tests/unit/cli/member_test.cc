@@ -73,7 +73,7 @@ TEST_F(MemberByAddressTest, OtherCommandsTakeItToo) {
   EXPECT_EQ(OutputOf("ping fd00::6"), "six responded in 0.4ms\n");
   agent_.On("GET /v1/members/b/why", R"({"name":"b","cause":"b failed"})");
   EXPECT_EQ(OutputOf("why 10.0.0.2:7947"), "b failed\n");
-  agent_.On("GET /v1/services?member=new", R"({"services":[]})");
+  agent_.On("GET /v1/services?member=new&lost=1", R"({"services":[]})");
   EXPECT_EQ(OutputOf("services --member 10.0.0.1"), "0 instances\n");
   EXPECT_EQ(OutputOf("wait --for failed=10.0.0.2:7947 -o name"), "b\n");
   agent_.On("GET /v1/history", "[]");
