@@ -160,9 +160,8 @@ class Reaper {
         if (stop_signals_.empty()) has_stopped_itself_ = sender == command_;
         stop_signals_.insert(number);
       }
-      if (number == SIGCONT) DropSuspensions();
-      // The shell resumes the whole process group that the terminal has suspended.
-      if (number == SIGCONT && std::exchange(is_suspended_by_terminal_, false)) continue;
+      // A shell resumes the whole process group that was suspended.
+      if (number == SIGCONT && DropSuspensions()) continue;
       if (info.ssi_code == SI_KERNEL && IsSuspension(number)) is_suspended_by_terminal_ = true;
       // A signal from the terminal goes to the whole process group.
       if (info.ssi_code == SI_KERNEL || held_.size() == kHeldSignalsMax) continue;
@@ -184,8 +183,11 @@ class Reaper {
   }
 
   // These signals suspend `muster run`, so it cannot report that it has received them too.
-  void DropSuspensions() {
-    std::erase_if(held_, [](const HeldSignal& held) { return IsSuspension(held.number); });
+  // Returns whether there was one, which then has reached the whole process group.
+  bool DropSuspensions() {
+    const size_t dropped =
+        std::erase_if(held_, [](const HeldSignal& held) { return IsSuspension(held.number); });
+    return std::exchange(is_suspended_by_terminal_, false) || dropped > 0;
   }
 
   // A server that has connections but no listener is already stopping.
