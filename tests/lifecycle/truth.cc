@@ -98,6 +98,7 @@ void Truth::CountOutage(const InstanceId& id, bool is_certain) {
 }
 
 void Truth::BeginStartPeriod(Instance* instance) const {
+  instance->is_returning = false;
   instance->starts_until = now_ + instance->setup.start_period;
   if (instance->is_down()) instance->state = State::kStarting;
 }
@@ -248,7 +249,9 @@ void Truth::SetMember(int host, MemberState state) {
 void Truth::EndAway(int host) {
   for (auto& [id, instance] : instances_) {
     if (id.host != host || instance.has_ended || !instance.is_down()) continue;
-    if (instance.state != State::kStopped) BeginStartPeriod(&instance);
+    if (instance.state == State::kStopped) continue;
+    BeginStartPeriod(&instance);
+    instance.is_returning = true;
   }
 }
 
@@ -282,6 +285,7 @@ void Truth::AgentStarted(int host, bool have_applications_survived) {
     const bool begins =
         instance.has_check ? instance.state != State::kBroken : instance.state == State::kStarting;
     if (begins) BeginStartPeriod(&instance);
+    instance.is_returning = member.was_away;
   }
   if (member.was_away) EndAway(host);
 }
@@ -363,9 +367,7 @@ std::map<InstanceId, Answer> Truth::DoctorOf(int host) const {
     const Instance& instance = instances_.at(id);
     const State state = StateOf(id);
     Answer& answer = answers[id] = state == State::kBroken ? Answer::kYes : Answer::kNo;
-    if (state == State::kStarting && instance.was_up != Answer::kYes) {
-      answer = instance.was_up == Answer::kNo ? Answer::kYes : Answer::kMaybe;
-    }
+    if (state == State::kStarting && !instance.is_returning) answer = Answer::kYes;
     if (HasCheck(id) && !instance.has_result) answer = Answer::kNo;
   }
   return answers;

@@ -123,6 +123,7 @@ class Truth {
     bool has_crashed = false;
     bool is_replaced = false;  // it has crashed, and its service has started on another port
     bool is_slow_start = false;
+    bool is_returning = false;  // its start period follows planned downtime of its host
     bool is_in_outage = false;  // a check has seen it go down, and has not seen it recover
     Answer was_up = Answer::kNo;
     TimePoint starts_until, crashed_at;

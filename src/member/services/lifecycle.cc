@@ -10,6 +10,7 @@ void Lifecycle::Begin(TimePoint start_ends, bool has_check) {
   phase_ = Phase::kStarting;
   outage_ = Outage::kUncounted;
   awaits_result_ = has_check;
+  is_returning_ = false;
   is_overdue_ = false;
   start_ends_ = start_ends;
   crashed_at_ = TimePoint::Never();
@@ -53,7 +54,9 @@ void Lifecycle::End(TimePoint now, bool announces_stop, Downtime downtime) {
 
 void Lifecycle::EndAway(TimePoint start_ends, bool has_check) {
   const bool is_down = phase_ == Phase::kStarting || phase_ == Phase::kBroken;
-  if (is_down && outage_ != Outage::kCrash) Begin(start_ends, has_check && awaits_result_);
+  if (!is_down || outage_ == Outage::kCrash) return;
+  Begin(start_ends, has_check && awaits_result_);
+  is_returning_ = true;
 }
 
 Lifecycle Lifecycle::HandOver() {

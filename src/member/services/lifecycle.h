@@ -36,6 +36,7 @@ class Lifecycle {
   // What the previous run of the agent knew, or what `muster run` knows.
   void SetPhase(model::Phase phase) { phase_ = phase; }
   void SetWasUp() { was_up_ = true; }
+  void SetReturning() { is_returning_ = true; }
   void SetOverdue() { is_overdue_ = true; }
 
   // Ends the start period and forgets old crashes. Call it at next().
@@ -48,6 +49,8 @@ class Lifecycle {
   TimePoint crashed_at() const { return crashed_at_; }
   bool has_crashed() const { return !crashed_at_.is_never(); }
   bool was_up() const { return was_up_; }
+  // Whether its latest start period began at the end of its host's planned downtime.
+  bool is_returning() const { return is_returning_; }
 
  private:
   // How the current outage has been counted. One outage counts once.
@@ -62,6 +65,7 @@ class Lifecycle {
   Outage outage_ = Outage::kUncounted;
   bool awaits_result_ = false;
   bool was_up_ = false;
+  bool is_returning_ = false;
   bool is_overdue_ = false;
   int64_t crashes_ = 0;
   int64_t inferred_crashes_ = 0;  // those of `crashes_` that only a health check has seen

@@ -541,10 +541,10 @@ std::vector<model::Finding> OwnServices::Examine() {
   std::vector<std::string> expected;  // those that are down as planned
   for (const auto& [key, own] : services_) {
     if (own.order.status != ServiceStatus::kDown || own.is_unchecked()) continue;
-    // If an instance has never been up, its first failure usually shows a mistake in its setup.
+    // Other start periods do not count, because scripts run `doctor` to check a new release.
     const model::Phase phase = own.life.phase(DowntimeOf(key));
     if (phase == model::Phase::kStopped ||
-        (phase == model::Phase::kStarting && own.life.was_up())) {
+        (phase == model::Phase::kStarting && own.life.is_returning())) {
       expected.push_back(absl::StrCat(key.ToString(), " is ", model::PhaseName(phase)));
       continue;
     }

@@ -150,6 +150,7 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
   Lifecycle& life = own->life;
   BeginLife(own);
   if (!is_among(lifecycles.never_up)) life.SetWasUp();
+  if (lifecycles.was_away) life.SetReturning();
   if (own->is_gone() && entry.failed_us) {
     life.End(FromSavedTime(*entry.failed_us), true, kNoDowntime);
     return life.Run(host_->Now());
