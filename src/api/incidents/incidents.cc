@@ -289,15 +289,23 @@ void Finder::Joined(const EventAnswer& event) {
 void Finder::Started(const EventAnswer& event) {
   // Nobody watched the members meanwhile.
   for (const auto& [id, trouble] : troubles_) {
-    if (trouble.failure) found_[*trouble.failure].end = Incident::End::kUnknown;
+    if (!trouble.failure) continue;
+    found_[*trouble.failure].end = Incident::End::kUnknown;
+    if (last_failures_.contains(id)) std::erase(found_[*trouble.failure].missing, trouble.name);
   }
   for (const auto& [type, incident] : open_) found_[incident].end = Incident::End::kUnknown;
   for (const auto& [id, absence] : std::exchange(absences_, {})) {
     Incident::End& end = found_[*absence.failure].end;
     if (end == Incident::End::kOpen) end = Incident::End::kUnknown;
   }
+  // An instance that is still broken continues its incident.
+  for (auto& [id, last] : last_failures_) {
+    const auto trouble = troubles_.find(id);
+    if (trouble == troubles_.end() || !trouble->second.failure) continue;
+    last.last_us = ParseTime(event.last_ran.value_or("")).value_or(last.last_us);
+    last.is_suspended = true;
+  }
   troubles_.clear();
-  last_failures_.clear();
   open_.clear();
   Incident incident;
   const std::string reason = event.reason.value_or("");

@@ -90,6 +90,15 @@ TEST_F(Incidents, AnInstanceThatIsBrokenAgainAfterAStartPeriodContinuesItsIncide
   EXPECT_EQ(Found(), "0+...: web:80 on n1 went down (HTTP status 500)\n");
 }
 
+TEST_F(Incidents, ARestartOfThisAgentIsNoFurtherOutageOfABrokenInstance) {
+  ServiceAt(0, "down", "up", "n1", "connection refused");
+  At(2, "self.started", "n1").last_ran = api::FormatTime((kStart + 1) * 1'000'000);
+  ServiceAt(2, "down", "", "n1", "connection refused");
+  events_.back().type = "instance.changed";
+  EXPECT_TRUE(Found().starts_with("0+...: web:80 on n1 went down (connection refused)\n1+1:"))
+      << Found();
+}
+
 TEST_F(Incidents, ACrashFromTheFirstSignToTheReturn) {
   At(0, "member.suspected", "db-2");
   Fail(4, "db-2", "process gone");
