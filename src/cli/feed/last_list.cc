@@ -159,13 +159,20 @@ std::vector<Instance> LastList::Review(const std::vector<ListedInstance>& all) {
     Record& record = it->second;
     bool fails_check = false;
     const Instance* successor = nullptr;
-    for (const ListedInstance* each : by_address[record.instance.address]) {
+    const std::vector<const ListedInstance*>& there = by_address[record.instance.address];
+    // After a start of their agent, all names of an application are starting together.
+    const bool is_starting = std::ranges::any_of(there, [&](const ListedInstance* each) {
+      return each->phase == Phase::kStarting && KeyOf(each->instance) == it->first;
+    });
+    for (const ListedInstance* each : there) {
       const Instance& other = each->instance;
+      const bool starts_with_it = is_starting && other.member_id == record.instance.member_id &&
+                                  (record.needs_aliases || each->phase == Phase::kStarting);
       if (other.service == record.instance.service) {
         // With other tags, it may have another role, and may no longer match --tag.
         fails_check |=
             each->fails_check && KeyOf(other) == it->first && other.tags == record.instance.tags;
-      } else if (record.needs_aliases && IsAlias(record, *each)) {
+      } else if (starts_with_it || (record.needs_aliases && IsAlias(record, *each))) {
         record.aliases.insert(other.service);
       } else if (!record.aliases.contains(other.service) && IsActiveAfter(*each, record.up_until)) {
         successor = &other;

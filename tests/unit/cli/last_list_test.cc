@@ -141,6 +141,14 @@ TEST_F(LastListTest, ASecondNameOfTheSameApplicationIsNoTakeover) {
   EXPECT_EQ(Listed("12", {Other('1', Phase::kHealthy, 20), Other('2', Phase::kHealthy, 20)}), "12");
 }
 
+TEST_F(LastListTest, TwoNamesThatStartTogetherAreNoTakeover) {
+  Up(0, "1");
+  Up(10, "");
+  const ListedInstance own = {Of('1'), Phase::kStarting, Second(11)};
+  EXPECT_EQ(Listed("", {own, Other('1', Phase::kStarting, 11)}), "1");
+  EXPECT_EQ(Listed("1", {Other('1', Phase::kHealthy, 20)}), "1");
+}
+
 TEST_F(LastListTest, AFormerServiceTakesOverOnlyWhenItReturns) {
   Up(0, "1");
   Up(10, "");
