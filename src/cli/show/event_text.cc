@@ -41,6 +41,8 @@ std::string ChangeOf(const api::EventAnswer& event) {
   std::string text;
   if (event.type == "member.restarted") {
     text = "its agent restarted";
+  } else if (event.service && event.service->phase && (from == to || from.empty())) {
+    text = to + ", " + *event.service->phase;
   } else if (from == to && !to.empty()) {
     text = to + ", address or tags changed";
   } else if (!from.empty() || !to.empty()) {
