@@ -218,10 +218,12 @@ FolderWriter::Job WriteServices(const std::string& folder, SavedServices service
   return [folder, services = std::move(services), extended = std::move(extended)] {
     MUSTER_RETURN_IF_ERROR(WriteMaintenance(folder + kMaintenanceName, services.maintenance));
     const std::string path = folder + kExtendedName;
-    if (!extended.services.empty() || extended.lifecycles || Exists(path)) {
-      MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path, TextOfFile(extended)));
-    }
-    return store::ReplaceDurably(folder + kServicesName, TextOfFile(services));
+    // A crash between the two writes must not lose an entry that moves to the other file.
+    const bool has_entries = !extended.services.empty();
+    if (has_entries) MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path, TextOfFile(extended)));
+    MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(folder + kServicesName, TextOfFile(services)));
+    if (has_entries || !(extended.lifecycles || Exists(path))) return absl::OkStatus();
+    return store::ReplaceDurably(path, TextOfFile(extended));
   };
 }
 
