@@ -1,6 +1,7 @@
 #include "src/store/sqlite/sqlite_connection.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -109,6 +110,22 @@ void AwaitThawBeforeTransaction(sqlite3* database) {
   if (sqlite3_txn_state(database, nullptr) == SQLITE_TXN_NONE) AwaitThaw(database);
 }
 
+// SQLite allocates its -shm file by writing one byte into every 4 KiB. With smaller blocks, that
+// leaves holes, and a store into one of them raises SIGBUS if the disk is full.
+void* MapAllocated(void* address, size_t size, int protection, int flags, int fd, off_t offset) {
+  const bool is_full = (protection & PROT_WRITE) != 0 &&
+                       fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, static_cast<off_t>(size)) != 0 &&
+                       (errno == ENOSPC || errno == EDQUOT);
+  return is_full ? MAP_FAILED : mmap(address, size, protection, flags, fd, offset);
+}
+
+int UseMapAllocated() {
+  sqlite3_vfs* const system = sqlite3_vfs_find(nullptr);
+  if (system == nullptr) return SQLITE_NOMEM;
+  return system->xSetSystemCall(system, "mmap",
+                                reinterpret_cast<sqlite3_syscall_ptr>(MapAllocated));
+}
+
 int CloseDatabase(sqlite3* database) {
   AwaitThaw(database);  // for the checkpoint
   return sqlite3_close_v2(database);
@@ -147,6 +164,7 @@ absl::StatusOr<SqliteConnection> SqliteConnection::OpenToRead(const std::string&
 
 absl::StatusOr<SqliteConnection> SqliteConnection::OpenName(const std::string& name, int flags,
                                                             const std::string& path) {
+  [[maybe_unused]] static const int once = UseMapAllocated();
   sqlite3* database = nullptr;
   // NOMUTEX is safe: only one thread at a time uses the connection.
   const int result = sqlite3_open_v2(name.c_str(), &database, flags | SQLITE_OPEN_NOMUTEX, nullptr);
