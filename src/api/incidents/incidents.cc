@@ -421,7 +421,10 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
       has_crashed_again || (!trouble.failure && (last == nullptr || !last->is_suspended));
   if (!trouble.failure) {
     const LastFailure* earlier = last != nullptr ? last : recent(service + why);
-    if (earlier == nullptr && crashes > 1) earlier = recent(service);  // the count has moved on
+    // The count has moved on from another port. Different exit codes are worth a line each.
+    const bool has_exit_code =
+        model::KindOfReason(event.reason.value_or("")) == model::ReasonKind::kFailedApplication;
+    if (earlier == nullptr && crashes > 1 && !has_exit_code) earlier = recent(service);
     trouble.failure =
         earlier != nullptr ? earlier->incident : Find("went down" + why, now_us_, "went down", why);
   }
