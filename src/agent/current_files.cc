@@ -13,7 +13,7 @@
 namespace muster::agent {
 namespace {
 
-// At least the limit of each hashed file.
+// At least the size limit of every file that HashAccessFiles() reads.
 constexpr size_t kHashedBytesMax = size_t{1024} * 1024;
 
 void ReadCurrentConfig(const Config& config, CurrentFiles* files) {
@@ -43,7 +43,7 @@ CurrentFiles ReadCurrentFiles(const Config& config, const Settings& running,
                            !running.advertise.is_loopback() &&
                            access(kServiceConfigFile, F_OK) == 0;
   }
-  // If the setting itself has changed, it is reported as such, and the old file may be gone.
+  // A changed `datastore_file` setting is reported elsewhere, and the old file may no longer exist.
   if (files.settings.ok() && files.settings->datastore_file != running.datastore_file) return files;
   const absl::StatusOr<store::DatastoreUrl> url = FindDatastore(running);
   files.datastore = url.status();

@@ -14,9 +14,9 @@
 namespace muster::agent {
 
 struct RunningAgent::ExaminedFiles : CurrentFiles {
-  bool is_config_pipe = false;  // so it could be read only once
+  bool is_config_pipe = false;  // a pipe can be read only once
   absl::StatusOr<seal::KeyRing> ring;
-  absl::Status next_keys;  // for the next start
+  absl::Status next_keys;  // whether the next start could read its keys
 };
 
 void RunningAgent::Examine(api::Dns::Examined done) {
@@ -89,7 +89,7 @@ ReloadRecord::Present RunningAgent::CompareFiles(const ExaminedFiles& files) {
   present.secrets = Error::Of(files.datastore);
 
   member::OwnKeys& keys = member_.own_keys();
-  const bool is_reported = !keys.state().error.ok();  // by the check of the encryption
+  const bool is_reported = !keys.state().error.ok();  // by the encryption check
   if (is_encrypting() && !is_reported && !files.next_keys.ok()) {
     present.secrets = Error::Of(files.next_keys);
   }

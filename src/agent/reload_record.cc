@@ -7,7 +7,7 @@ namespace muster::agent {
 
 void ReloadRecord::NoteReload(const absl::Status& result) {
   reload_error_ = Error::Of(result);
-  // A reload does not try pending settings, so one of them can be what the restart has rejected.
+  // A reload does not test settings that need a restart, so one of those may still be invalid.
   if (result.ok() && pending_.empty()) restart_error_ = Error();
 }
 

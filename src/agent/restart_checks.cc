@@ -34,7 +34,7 @@ absl::Status CheckSocketPath(const Settings& wanted, const std::string& running)
   if (access(running.c_str(), F_OK) != 0 && access(path.c_str(), F_OK) == 0) {
     return absl::OkStatus();
   }
-  // The default path is in the data directory, and has a substitute if that is read-only.
+  // The default path is in the data directory, and has a fallback if that is read-only.
   if (!wanted.spare_socket_path.empty()) return absl::OkStatus();
   const std::string directory = std::filesystem::path(path).parent_path().string() + "/";
   const bool will_be_created =
@@ -59,7 +59,8 @@ absl::Status TryGossipSocket(int type, const Address& address) {
   return runtime::BindError(type == SOCK_STREAM ? "TCP" : "UDP", address, -errno, "--bind");
 }
 
-// A socket that stays at its address is handed over, even if the host has lost that address.
+// A socket whose address is unchanged is inherited, so it needs no test, even if the host has lost
+// that address.
 bool IsNew(const Address& wanted, const Address& running) {
   return wanted.is_set() && wanted != running;
 }
@@ -83,7 +84,7 @@ absl::Status CheckNewPaths(const Settings& wanted, const PathsInUse& running) {
 }
 
 absl::Status CheckKeepsEncryption(const member::KeySettings& wanted) {
-  // With either setting, a start does not infer the mode from the existence of the file.
+  // With an explicit `encryption` or key file setting, a missing file cannot turn encryption off.
   if (wanted.encryption || !wanted.is_default_file) return absl::OkStatus();
   MUSTER_ASSIGN_OR_RETURN(const member::StartKeys keys, member::ReadKeys(wanted));
   if (!keys.ring.empty()) return absl::OkStatus();
@@ -107,7 +108,8 @@ absl::Status TryNewListeners(const Settings& wanted, const Settings& running,
   }
   const Address& http = wanted.http.address;
   if (!IsNew(http, running.http.address)) return absl::OkStatus();
-  // A start replaces the gossip sockets first, then those of DNS, and this one last.
+  // Startup replaces the gossip sockets, then the DNS sockets, and then the HTTP socket. A port
+  // that any of them releases is therefore free in time.
   const bool is_released = http.port() == ports.http ||
                            (http.port() == ports.gossip && wanted.bind != running.bind) ||
                            (http.port() == ports.dns && wanted.dns.address != running.dns.address);

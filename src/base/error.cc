@@ -13,7 +13,7 @@
 namespace muster {
 namespace {
 
-// The keys of the payloads of a status.
+// The payload keys under which an absl::Status stores the fields of an Error.
 constexpr std::pair<const char*, std::string Error::*> kErrorParts[] = {
     {"muster/code", &Error::code},
     {"muster/what", &Error::what},

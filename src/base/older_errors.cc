@@ -14,7 +14,7 @@ constexpr std::string_view kBetweenParts = "; ";
 struct LegacyErrorPattern {
   std::string_view words;
   ErrorCode code;
-  std::string_view remedy;  // if the sentence has none
+  std::string_view remedy;  // used if the message contains no remedy
 };
 constexpr LegacyErrorPattern kOlderJoinWords[] = {
     {"this agent has no key", errors::kKeyMissing, ""},
@@ -27,7 +27,7 @@ constexpr LegacyErrorPattern kOlderJoinWords[] = {
     {"", errors::kFailed,
      "check that an agent with the same --cluster runs there, and that UDP and TCP reach it"}};
 
-// Removes the text up to the separator from `text`, and returns it. All, without a separator.
+// Removes and returns the part of `text` before `separator`, or all of it if there is no separator.
 std::string TakePart(std::string_view separator, std::string_view* text) {
   const std::string_view part = text->substr(0, text->find(separator));
   text->remove_prefix(std::min(text->size(), part.size() + separator.size()));

@@ -19,20 +19,20 @@ constexpr size_t kTokenMin = 16;    // the shortest token that the API accepts
 constexpr size_t kShortKey = 22;    // 16 bytes in base64 without padding: a key of Serf or Consul
 constexpr size_t kClusterKey = 43;  // 32 bytes in base64 without padding
 constexpr size_t kHexMin = 40;      // longer than a host id
-constexpr size_t kSuffixMax = 10;   // the last part of a DNS name or a file name
+constexpr size_t kSuffixMax = 10;   // the longest top-level domain or file extension
 
 bool IsCapital(char c) { return c >= 'A' && c <= 'Z'; }
 bool IsSmall(char c) { return c >= 'a' && c <= 'z'; }
 bool IsNumeral(char c) { return c >= '0' && c <= '9'; }
 bool IsAlphanumeric(char c) { return IsCapital(c) || IsSmall(c) || IsNumeral(c); }
 bool IsHexDigit(char c) { return IsNumeral(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'); }
-// Of both alphabets of base64, also when it is part of a URL.
+// Accepts standard and URL-safe base64, and the '%' of percent-encoding.
 bool IsKeyCharacter(char c) {
   return IsAlphanumeric(c) || c == '+' || c == '/' || c == '-' || c == '_' || c == '%';
 }
 
-// Random text keeps changing between capitals, small letters and digits. CamelCase has few changes
-// but those behind a capital, and hex has no change of case.
+// Random text often switches between uppercase letters, lowercase letters and digits. CamelCase
+// rarely switches except after a capital, and hex never switches case.
 bool LooksRandom(std::string_view text, size_t changes_min) {
   size_t of_case = 0;
   size_t unlike_words = 0;
@@ -46,30 +46,30 @@ bool LooksRandom(std::string_view text, size_t changes_min) {
   return of_case >= changes_min && unlike_words >= changes_min;
 }
 
-// `word` has only characters of a key. It can begin with a folder, because a value that is taken
-// for a file name is shown with its whole path.
+// `word` consists of key characters. It can begin with a directory, because a value that is
+// mistaken for a file name is shown with its full path.
 bool HasRandomPart(std::string_view word) {
   for (size_t begin = 0; begin < word.size();) {
     size_t end = begin;
     while (end < word.size() && IsAlphanumeric(word[end])) ++end;
     const std::string_view part = word.substr(begin, end - begin);
     if (part.size() >= kTokenMin && LooksRandom(part, part.size() / 4 + 1)) return true;
-    const bool is_last = end == word.size();  // programs name folders by hashes
+    const bool is_last = end == word.size();  // hex names of directories are not secrets
     const bool is_hex = std::ranges::all_of(part, IsHexDigit) &&
                         std::ranges::any_of(part, IsNumeral) &&
                         !std::ranges::all_of(part, IsNumeral);
     if (is_last && part.size() >= kHexMin && is_hex) return true;
     begin = end + 1;
   }
-  // '+' and '/' can cut a key into short parts. The random name of a temporary folder has ten
-  // characters, so it cannot reach this number.
+  // '+' and '/' can split a key into short parts, so also test the end of the word as a whole. The
+  // ten random characters in the name of a temporary directory cannot reach this threshold.
   constexpr size_t kChangesOfKey = 12;
   return LooksRandom(word.substr(word.size() - std::min(word.size(), kClusterKey)),
                      kChangesOfKey) &&
          std::ranges::count_if(word, IsCapital) >= static_cast<ptrdiff_t>(kChangesOfKey) - 1;
 }
 
-// Such as "RestrictAddressFamilies": only words with a capital, of four letters or more.
+// Matches "RestrictAddressFamilies": only capitalized words of at least four letters.
 bool IsCamelCase(std::string_view text) {
   while (!text.empty()) {
     const auto size = std::find_if_not(text.begin() + 1, text.end(), IsSmall) - text.begin();
@@ -79,7 +79,7 @@ bool IsCamelCase(std::string_view text) {
   return true;
 }
 
-// Unlike the test for randomness, this one misses no cluster key.
+// Tests a word that is followed by '=' padding. Unlike LooksRandom(), it misses no cluster key.
 bool IsPaddedKey(std::string_view word, bool ends_there) {
   const std::string_view key = word.substr(word.size() - std::min(word.size(), kClusterKey));
   if (key.size() > kShortKey && key.size() < kClusterKey && IsCamelCase(key)) return false;
@@ -98,7 +98,7 @@ bool IsTokenWord(std::string_view word) {
   }
   const size_t dot = word.rfind('.');
   if (dot != std::string_view::npos && word.size() - dot - 1 <= kSuffixMax) return false;
-  // Such as a number that is too large.
+  // Text with fewer distinct characters, such as 1000000000000000000, is not a token.
   constexpr size_t kDistinctMin = 5;
   return std::set<char>(word.begin(), word.end()).size() >= kDistinctMin;
 }
@@ -112,7 +112,7 @@ std::string WithoutSecrets(std::string_view text) {
     end = std::min(end, scheme < text.find('@') ? scheme + 3 : 0);
   }
   if (end == std::string_view::npos) return std::string(text);
-  // The cut would take the padding off a key, and HideSecrets() could then miss it.
+  // Truncating at '=' would remove a key's padding, and HideSecrets() could then miss the key.
   const std::string padded = HideSecrets(text.substr(0, end + 1));
   if (text[end] == '=' && padded.ends_with(kHidden)) return padded + "...";
   const bool keeps_blank = text[end] == ' ';

@@ -11,7 +11,7 @@ namespace muster {
 namespace {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-// What comes along when people copy from a web page, or join two files.
+// Whitespace and invisible characters that come from copying a web page or concatenating files.
 constexpr std::string_view kInvisibles[] = {" ", "\t", "\xc2\xa0", "\xe2\x80\x8b", kByteOrderMark};
 
 std::string_view WithoutBlanks(std::string_view line) {
@@ -25,7 +25,7 @@ std::string_view WithoutBlanks(std::string_view line) {
   return line;
 }
 
-// The name that iconv has for the encoding. Null: it has one byte for an ASCII character.
+// Returns the iconv name of the encoding if the text is UTF-16 or UTF-32, and otherwise null.
 const char* WideEncodingOf(std::string_view bytes) {
   if (bytes.size() < 2) return nullptr;
   const std::string_view start = bytes.substr(0, 4);
@@ -78,7 +78,7 @@ std::string_view WithoutComment(std::string_view line) {
                  "remove it, or comment it out with '#'");
   }
   if (lines.size() == 1) return WithoutComment(lines[0].text);
-  // A token can begin with '#'.
+  // A token can begin with '#', so a single word is a value even if it looks like a comment.
   const std::string_view word = WithoutBlanks(text->substr(0, text->find_last_not_of("\r\n") + 1));
   if (word.size() > 1 && word.find_first_of(" \t\r\n") == std::string::npos) return word;
   return Error(errors::kBadValue, word.empty() ? "it is empty" : "it contains only comments");

@@ -12,10 +12,10 @@ namespace muster::dns {
 namespace {
 
 constexpr size_t kHeaderSize = 12;
-constexpr size_t kRecordHeadSize = 12;  // with a pointer as its name
+constexpr size_t kRecordHeadSize = 12;  // for a record whose name is a compression pointer
 constexpr size_t kMaxDatagram = 65507;
-constexpr size_t kMaxErrorText = 120;  // with the longest question and an SOA, 512 bytes suffice
-constexpr int kMaxAdditions = 4;       // real queries have OPT and a signature at most
+constexpr size_t kMaxErrorText = 120;  // fits in 512 bytes with the longest question and an SOA
+constexpr int kMaxAdditions = 4;       // real queries have at most an OPT record and a signature
 
 constexpr uint16_t kIsAnswer = 0x8000;
 constexpr uint16_t kOperation = 0x7800;
@@ -24,7 +24,7 @@ constexpr uint16_t kIsTruncated = 0x0200;
 constexpr uint16_t kRecursionDesired = 0x0100;
 constexpr uint16_t kRecursionAvailable = 0x0080;
 constexpr uint16_t kCheckingDisabled = 0x0010;
-constexpr uint16_t kDnssecOk = 0x8000;  // of EDNS
+constexpr uint16_t kDnssecOk = 0x8000;  // in the EDNS flags
 constexpr uint16_t kExtendedErrorOption = 15;
 
 // libresolv has checked the bounds and the length of the name. Returns false for a compressed name:
@@ -82,7 +82,7 @@ Code ReadBody(std::span<const uint8_t> bytes, Query* query) {
   return is_internet && !is_transfer ? Code::kNoError : Code::kRefused;
 }
 
-// At most kMaxErrorText bytes, and no half character of UTF-8.
+// Truncates to kMaxErrorText bytes, without splitting a UTF-8 character.
 std::string_view Shortened(std::string_view text) {
   size_t size = std::min(text.size(), kMaxErrorText);
   while (size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;
@@ -139,7 +139,7 @@ void Answer::AddAddress(const Address& address) {
 size_t Answer::AddService(const Host& target) {
   PutPointer(kHeaderSize);
   PutHead(kAnswers, Type::kSrv, SizeOfService(target) - kRecordHeadSize);
-  Put16({1, target.weight, target.address.port()});  // the priority is that of Consul
+  Put16({1, target.weight, target.address.port()});  // priority 1, as in Consul
   const size_t name_at = size_;
   PutLabelsOf(target);
   if (target_domain_at_ == 0) target_domain_at_ = size_;
@@ -182,7 +182,7 @@ size_t Answer::Finish(Code code, bool is_truncated) {
   if (query_.has_edns) PutEdns(code);
   size_t flags = kIsAnswer | (static_cast<size_t>(code) & 0xf) | (is_truncated ? kIsTruncated : 0) |
                  (query_.flags & (kOperation | kRecursionDesired | kCheckingDisabled));
-  // No recursion could add to these answers. dnsmasq caches only those that offer it.
+  // Set RA, because dnsmasq caches only responses that have it. Recursion would add nothing.
   if (!domain_.empty()) flags |= kRecursionAvailable;
   if (code == Code::kNoError || code == Code::kNoSuchName) flags |= kIsAuthoritative;
   const size_t size = size_;

@@ -13,7 +13,7 @@ constexpr std::string_view kReservedNames[] = {
     // Docker and Podman
     "host.docker.internal", "gateway.docker.internal", "host.containers.internal"};
 
-// Behind "ip6-" in the hosts file of Debian, and behind "ipv6-" in that of SUSE.
+// Names with the prefix "ip6-" in Debian's hosts file, and "ipv6-" in SUSE's.
 constexpr std::string_view kIpv6Names[] = {"localhost", "loopback",   "localnet", "mcastprefix",
                                            "allnodes",  "allrouters", "allhosts"};
 

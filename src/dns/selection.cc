@@ -12,7 +12,7 @@
 namespace muster::dns {
 namespace {
 
-constexpr size_t kSmallestService = 28;  // bytes of an SRV record
+constexpr size_t kSmallestService = 28;  // the size of the smallest SRV record, in bytes
 
 uint64_t HashOfIp(uint64_t seed, const Address& address) {
   const auto words = std::bit_cast<std::array<uint64_t, 2>>(address.bytes());
@@ -60,7 +60,7 @@ void Selection::Rank(std::span<const Instance> instances, Type type) {
 const Instance* Selection::TakeBest() {
   if (heap_.empty()) return nullptr;
   const Ranked best = heap_.front();
-  // With the same IP, the same rank means the same port, or that ports do not count.
+  // Also pop duplicates. With the same IP, equal ranks mean equal ports, or that ports are ignored.
   while (!heap_.empty() && heap_.front().rank == best.rank &&
          heap_.front().instance->address.bytes() == best.instance->address.bytes()) {
     std::pop_heap(heap_.begin(), heap_.end(), IsBehind);
@@ -113,7 +113,8 @@ Selection::Result Selection::AddServices(std::span<const Instance> instances,
     services += answer->SizeOfService(host);
     addresses += is_new ? Answer::SizeOfAddress(host.address) : 0;
     labels += is_new ? Answer::SizeOfLabels(host) : 0;
-    // All addresses point to their SRV records, or none. So the size does not depend on the order.
+    // Either all address records use name compression or none does, so that the size does not
+    // depend on the order.
     const bool is_near = answer->CanPointAhead(services);
     result.is_cut = services + addresses + (is_near ? 0 : labels) > answer->room();
     if (result.is_cut) break;

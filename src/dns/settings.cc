@@ -31,7 +31,7 @@ bool CanCarry(std::string_view name, std::string_view kind, std::string_view dom
   return name.size() + kind.size() + domain.size() <= kMaxName && HasGoodLabels(name);
 }
 
-// Empty if `domain` is good.
+// Returns why `domain` is invalid, or "" if it is valid.
 std::string_view FaultOf(const std::string& domain) {
   if (domain.empty()) return "it is empty, and Muster cannot serve the root domain";
   const bool is_plain = std::ranges::all_of(domain, [](unsigned char c) {

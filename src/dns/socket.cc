@@ -19,7 +19,7 @@ namespace muster::dns {
 namespace {
 
 constexpr int kBacklog = 511;
-constexpr int kReceiveBytes = 1 << 20;  // for the queries of a burst, or of a restart
+constexpr int kReceiveBytes = 1 << 20;  // buffers the queries during a burst or a restart
 
 union SocketAddress {
   sockaddr_in6 v6;
@@ -27,7 +27,7 @@ union SocketAddress {
   sockaddr any;
 };
 
-// Unset unless `fd` is a socket of this type.
+// Returns the local address of `fd`, or an unset address if it is not a socket of this type.
 Address BoundTo(int fd, int type) {
   int actual = 0;
   socklen_t type_size = sizeof actual;
@@ -45,7 +45,7 @@ Address BoundTo(int fd, int type) {
                      ntohs(local.v6.sin6_port));
 }
 
-// A descriptor, or the negative error number.
+// Returns the descriptor, or a negative errno.
 int Bind(const Address& address, int type) {
   const int fd =
       socket(address.is_v4() ? AF_INET : AF_INET6, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -17,11 +17,11 @@ namespace muster::dns {
 namespace {
 
 constexpr size_t kLengthSize = 2;
-constexpr uint64_t kAcceptAgainMs = 100;  // after the process had no free descriptor
+constexpr uint64_t kAcceptAgainMs = 100;  // the delay after running out of descriptors
 
 bool MustWait() { return errno == EAGAIN || errno == EINTR; }
 
-// The number of bytes that the system took. Empty if the connection is broken.
+// Returns the number of bytes sent, or nullopt if the connection is broken.
 std::optional<size_t> SendSome(int fd, std::span<const uint8_t> bytes) {
   const ssize_t sent = send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (sent < 0 && !MustWait()) return std::nullopt;
@@ -33,8 +33,8 @@ std::optional<size_t> SendSome(int fd, std::span<const uint8_t> bytes) {
 struct TcpListener::Connection {
   explicit Connection(TcpListener* of) : listener(of), idle(of->loop_) {}
 
-  // The bytes of the present query, with its length. Of a query that is too long, it is enough to
-  // let the zone see that.
+  // Returns how many bytes to read for the current query, including its length prefix. An oversized
+  // query is read only far enough for the zone to reject it.
   size_t wanted() const {
     return kLengthSize + (received < kLengthSize ? 0 : std::min(length(), kMaxQuery + 1));
   }
@@ -127,7 +127,7 @@ void TcpListener::Renew(Connection* connection) {
   connection->idle.Start(limits_.idle_ms, [this, connection] { Drop(connection); });
 }
 
-// It reads no byte of the next query, so the loop reports that one in its next turn.
+// Never reads into the next query, so the event loop reports that one in its next iteration.
 bool TcpListener::Read(Connection* connection) {
   const int fd = connection->socket.fd();
   while (connection->received < connection->wanted()) {

@@ -23,14 +23,14 @@ mmsghdr MessageOf(sockaddr_in6* peer, socklen_t peer_size, iovec* bytes) {
 
 }  // namespace
 
-// It is not initialised, so the pages that no large answer has needed take no memory.
+// The buffers are not initialized, so their pages take no memory until a large response needs them.
 struct UdpListener::Batch {
   std::array<sockaddr_in6, kBatchSize> peers;
   std::array<mmsghdr, kBatchSize> queries;
   std::array<mmsghdr, kBatchSize> answers;
   std::array<iovec, kBatchSize> query_places;
   std::array<iovec, kBatchSize> answer_places;
-  // With one more byte, the zone sees that a query is too long.
+  // The extra byte lets the zone detect an oversized query.
   std::array<std::array<uint8_t, kMaxQuery + 1>, kBatchSize> query_bytes;
   std::array<uint8_t, 2 * kMaxMessage> answer_bytes;
 };
@@ -97,7 +97,7 @@ void UdpListener::Send(size_t count) {
   for (size_t next = 0; next < count;) {
     const int sent =
         sendmmsg(fd(), &batch_->answers[next], static_cast<unsigned>(count - next), MSG_DONTWAIT);
-    next += sent > 0 ? static_cast<size_t>(sent) : 1;  // that client asks again
+    next += sent > 0 ? static_cast<size_t>(sent) : 1;  // skip a failed send; that client will retry
   }
 }
 

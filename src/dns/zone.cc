@@ -20,8 +20,8 @@ bool IsBelow(std::string_view name, std::string_view parent) {
          name[name.size() - parent.size() - 1] == '.';
 }
 
-// Whether no other reading of a service's name is to be tried. kStarting is not final: after a
-// restart, another reading can find the servers of the last run.
+// Returns whether to stop trying other interpretations of a service name. kStarting is not final:
+// after a restart, another interpretation can match instances of the previous agent process.
 bool IsFinal(const Names::Found& found) { return !found.instances.empty() || found.is_known; }
 
 bool IsProtocol(std::string_view label) { return label == "_tcp" || label == "_udp"; }
@@ -91,7 +91,7 @@ size_t Zone::RespondInDomain(const Query& query, std::string_view domain, Transp
   const bool is_stale = found.state == Names::State::kStale;
   ++(is_stale ? counters_.stale : exists ? counters_.found : counters_.missing);
   if (result.is_cut) ++counters_.truncated;
-  // TC means "ask again over TCP". systemd-resolved drops an answer that has it over TCP.
+  // TC means "retry over TCP". systemd-resolved drops a response that has it over TCP.
   return answer.Finish(exists ? Code::kNoError : Code::kNoSuchName,
                        result.is_cut && transport == Transport::kUdp);
 }
@@ -124,12 +124,12 @@ Zone::Node Zone::Find(std::string_view labels, Type type) {
 
 Names::Found Zone::FindService(std::string_view labels, Reach reach) {
   Names::Found found = names_->FindService(labels, {}, reach);
-  bool is_suffix = found.is_suffix;  // in any reading
+  bool is_suffix = found.is_suffix;  // true if any interpretation is a suffix
   if (!IsFinal(found) && labels.substr(labels.rfind('.') + 1).starts_with('_')) {
     found = FindByProtocol(labels, reach);
     is_suffix = is_suffix || found.is_suffix;
   }
-  // The first label is a tag. If that finds no service, the tag has dots, such as "v1.2".
+  // Try the first label as a tag, and then longer prefixes, because a tag such as "v1.2" has dots.
   for (size_t dot = labels.find('.'); dot != kNoDot && !IsFinal(found);
        dot = labels.find('.', dot + 1)) {
     found = names_->FindService(labels.substr(dot + 1), labels.substr(0, dot), reach);
@@ -139,7 +139,7 @@ Names::Found Zone::FindService(std::string_view labels, Reach reach) {
   return found;
 }
 
-// _NAME._tcp or _NAME._TAG
+// Resolves _NAME._tcp or _NAME._TAG.
 Names::Found Zone::FindByProtocol(std::string_view labels, Reach reach) {
   const size_t dot = labels.rfind('.');
   if (dot == kNoDot) return kBranch;
@@ -147,7 +147,7 @@ Names::Found Zone::FindByProtocol(std::string_view labels, Reach reach) {
   const std::string_view last = labels.substr(dot + 1);
   if (front.empty() || front == "_" || last.size() == 1) return {};
   if (!front.starts_with('_')) {
-    // It can only be the end of a name with dots: "eu._tcp" of "_web.eu._tcp".
+    // This can only be the suffix of a dotted name, such as "eu._tcp" in "_web.eu._tcp".
     const Names::Found end = names_->FindService(front, {}, {});
     return {.state = end.state, .why = end.why, .is_suffix = end.is_suffix};
   }

@@ -20,7 +20,7 @@
 namespace muster::embed {
 namespace {
 
-// What a loop and its mailbox take.
+// The number of free descriptors that are needed to set up the event loop.
 constexpr size_t kFirstDescriptors = 8;
 
 absl::Status CheckDescriptors() {
@@ -41,7 +41,7 @@ absl::Status CheckDescriptors() {
   return error == 0 ? absl::OkStatus() : SystemError(error);
 }
 
-// The functions of protobuf that this library calls, from its own table of symbols.
+// Returns the protobuf functions that this library imports, from its dynamic symbol table.
 std::vector<const char*> ProtobufImports(const link_map& library) {
   const auto table = [&library](ElfW(Sxword) tag) -> const void* {
     for (const ElfW(Dyn)* entry = library.l_ld; entry->d_tag != DT_NULL; ++entry) {
@@ -72,17 +72,17 @@ std::string FileOf(const void* address) {
   return dladdr(address, &info) != 0 && info.dli_fname != nullptr ? info.dli_fname : "";
 }
 
-// "libprotobuf.so.32" for the full library and for the lite one, which is a part of it.
+// Returns the file name without "-lite", because the lite library is a subset of the full one.
 std::string ProtobufOf(const void* address) {
   const std::string file = FileOf(address);
   return absl::StrReplaceAll(file.substr(file.rfind('/') + 1), {{"-lite", ""}});
 }
 
-// The loader binds each call to the first definition in the program, and only then to our library.
+// Detects a conflicting protobuf: the loader prefers the application's symbols to our dependency's.
 absl::Status CheckProtobuf() {
   static constexpr int kInThisLibrary = 0;
   void* const self = dlopen(FileOf(&kInThisLibrary).c_str(), RTLD_LAZY | RTLD_NOLOAD);
-  if (self == nullptr) return absl::OkStatus();  // it is a part of the program
+  if (self == nullptr) return absl::OkStatus();  // linked statically into the application
   link_map* library = nullptr;
   Error error;
   if (dlinfo(self, RTLD_DI_LINKMAP, &library) == 0) {

@@ -35,7 +35,7 @@ namespace {
 
 using Done = RunningMember::Done;
 
-// A text that is longer than any limit stays so, but is not read to its end.
+// Copies at most one byte more than the limit, so that validation still rejects an oversized text.
 std::string TextOf(const char* text) {
   return text == nullptr ? "" : std::string(text, strnlen(text, Settings::kTextBytesMax + 1));
 }
@@ -44,7 +44,7 @@ std::optional<std::string> TextIfGiven(const char* text) {
   return text == nullptr ? std::nullopt : std::optional(TextOf(text));
 }
 
-// The same for a list.
+// Likewise copies at most one entry more than the limit.
 std::vector<std::string> TextsOf(const char* const* texts) {
   std::vector<std::string> all;
   while (texts != nullptr && *texts != nullptr && all.size() <= member::kListEntriesMax) {
@@ -59,7 +59,7 @@ absl::Status CheckFlags(int flags, int known, const char* name) {
                absl::StrCat("use 0 or ", name));
 }
 
-// The standard library throws only if memory is lacking.
+// The only exceptions come from the standard library, when memory is exhausted.
 template <typename Body>
 int Attempt(muster_error* error, Body body) {
   try {
@@ -70,7 +70,7 @@ int Attempt(muster_error* error, Body body) {
   }
 }
 
-// The copy keeps the node while the call waits, even if another thread closes it.
+// The copied shared_ptr keeps the node alive during the call, even if another thread closes it.
 template <typename Body>
 int With(const muster_node* handle, muster_error* error, Body body) {
   return Attempt(error, [&]() -> absl::Status {
@@ -92,7 +92,7 @@ int Await(const muster_node* handle, muster_error* error, Command command) {
   return With(handle, error, [&](Node& node) { return node.Await(command); });
 }
 
-// Takes a view on the member's thread.
+// Runs `take` on the member's thread, and stores its result in `view`.
 template <typename View, typename Take>
 absl::Status Read(Node& node, View* view, Take take) {
   return node.Call([&](const RunningMember& running) {
@@ -117,7 +117,7 @@ void WarnOfName(Node& node, filters::Names names, const char* name) {
 
 }  // namespace
 
-// In a namespace, GCC does not take their visibility from the header.
+// Inside a namespace, GCC does not take the visibility of these functions from the header.
 #pragma GCC visibility push(default)
 extern "C" {
 // NOLINTBEGIN(readability-identifier-naming): the names of C

@@ -16,7 +16,7 @@
 namespace muster::embed {
 namespace {
 
-// In member::kLogLevels.
+// Returns the index of `level` in member::kLogLevels.
 size_t PlaceOf(runtime::LogLevel level) {
   return static_cast<size_t>(level) - static_cast<size_t>(runtime::LogLevel::kDebug);
 }
@@ -61,7 +61,7 @@ absl::Status Node::Start(const std::vector<std::string>& texts) {
   member_ = std::make_unique<RunningMember>(thread_.loop(), std::move(settings), std::move(keys),
                                             std::move(hooks));
   absl::Status started = member_->Start();
-  // Before the loop turns: a member that is half made must get no packet.
+  // Stop before the event loop runs, so that a partly initialized member receives no packet.
   if (!started.ok()) member_->Stop(Error::Of(started));
   return started;
 }

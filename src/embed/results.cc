@@ -23,7 +23,7 @@
 namespace muster::embed {
 namespace {
 
-// The parts below write their texts for the agent.
+// Adapts messages from the shared layers, which are worded for the agent.
 std::string InLibraryWording(const std::string& text) {
   return absl::StrReplaceAll(text, {{"this agent", "this member"},
                                     {"the agent is stopping", "this member is stopping"},
@@ -33,7 +33,7 @@ std::string InLibraryWording(const std::string& text) {
 
 class Arena;
 
-// A muster_member, and what only muster_owner() and muster_owners() read.
+// A muster_member, followed by private fields that the application does not see.
 struct Entry {
   muster_member shown;
   model::Rendezvous::Candidate candidate;
@@ -41,7 +41,7 @@ struct Entry {
   Arena* arena = nullptr;
 };
 
-// The memory of one result. Its address stands right before what the program gets.
+// Owns the memory of one result. A pointer to it is stored just before the result, for Of().
 class Arena {
  public:
   template <typename T>
@@ -103,11 +103,11 @@ class Arena {
   std::weak_ptr<Node>& source() { return source_; }
 
  private:
-  std::weak_ptr<Node> source_;  // of a list
+  std::weak_ptr<Node> source_;  // the node that produced a list
   std::pmr::monotonic_buffer_resource memory_{std::pmr::new_delete_resource()};
 };
 
-// `fill` gets the arena, and the `count` zeroed values that the program will get.
+// Allocates a result of `count` zeroed values in a new arena, and passes both to `fill`.
 template <typename T, typename Fill>
 T* Make(size_t count, Fill fill) {
   auto arena = std::make_unique<Arena>();
@@ -149,7 +149,7 @@ int CodeOf(absl::StatusCode kind) {
   }
 }
 
-// Never cuts within a character of UTF-8.
+// Truncates without splitting a UTF-8 character.
 void Shorten(std::string* text, size_t bytes) {
   constexpr std::string_view kMore = "...";
   if (text->size() <= bytes) return;
@@ -196,7 +196,7 @@ void FreeResult(const void* result) {
 }
 
 std::shared_ptr<Node> SourceOf(const muster_list& list) {
-  // The application may have copied the struct, or selected some of its members.
+  // Find the arena through an entry, because the application may have copied or filtered the list.
   if (list.count == 0) return nullptr;
   return reinterpret_cast<const Entry*>(list.at[0])->arena->source().lock();
 }
@@ -231,7 +231,7 @@ int FillError(const absl::Status& status, muster_error* error) {
   const int code = CodeOf(status.code());
   if (error == nullptr) return code;
   Error parts = Error::Of(status);
-  // Before the cut, which could leave a piece of a key.
+  // Hide secrets before truncating, which could leave an unrecognizable part of a key.
   for (std::string* part : {&parts.what, &parts.fact, &parts.remedy})
     *part = InLibraryWording(HideSecrets(*part));
   constexpr size_t kRoom = sizeof error->text - sizeof "\n  \n  try: ";

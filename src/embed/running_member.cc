@@ -30,7 +30,7 @@ namespace {
 
 using Result = std::optional<absl::Status>;
 
-// The program holds all its services.
+// The application is the only holder of this member's services.
 constexpr model::ServiceDirectory::Holder kProgram = 1;
 
 absl::StatusOr<Address> OnlyIpOf(const std::vector<model::ServiceKey>& offered) {
@@ -180,7 +180,7 @@ void RunningMember::AwaitReady(int ms, Done done) {
 
 void RunningMember::Join(const std::string& host, int ms, Done done) {
   struct Attempt {
-    Result result;  // one address that works is enough
+    Result result;  // success if any address works
     bool is_over = false;
   };
   const auto attempt = std::make_shared<Attempt>();
@@ -246,7 +246,7 @@ absl::Status RunningMember::Offer(const std::string& service,
     }
     order.status = model::ServiceStatus::kDown;
     order.reason = absl::StrCat(model::kApplicationStopped, "offering it");
-    services.Put(order, kProgram).IgnoreError();  // only the reason depends on it
+    services.Put(order, kProgram).IgnoreError();  // a failure only loses the reason
     services.Release(order.key(), kProgram);
     return services.Remove(order.key());
   }

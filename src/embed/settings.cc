@@ -64,7 +64,7 @@ constexpr Option kOptions[] = {
 };
 
 Error UnknownSetting(const std::string& key) {
-  // A longer text may be a secret in the wrong place.
+  // Do not quote a long key, which may be a misplaced secret.
   const std::string what = key.size() <= 24 && !MayBeToken(key)
                                ? "unknown setting '" + key + "'"
                                : absl::StrCat("unknown setting of ", key.size(), " bytes");
@@ -106,7 +106,7 @@ absl::StatusOr<Config> ReadConfig(const std::vector<std::string>& texts) {
   return config;
 }
 
-// What the agent allows, and a guest in a program does not.
+// Rejects settings that are valid for the agent, but not for the library.
 absl::Status CheckForLibrary(const Config& config) {
   if (config.name.empty()) {
     return member::UsageError("the member has no name",
@@ -130,7 +130,7 @@ absl::Status CheckForLibrary(const Config& config) {
   return absl::OkStatus();
 }
 
-// The program may change its folder later.
+// Paths are made absolute, because the application may change its working directory later.
 std::string Absolute(const std::string& path) {
   std::error_code error;
   const std::filesystem::path whole = std::filesystem::absolute(path, error);
@@ -159,7 +159,7 @@ absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
                                             member::kListEntriesMax, "end the list with NULL"));
   MUSTER_ASSIGN_OR_RETURN(Config config, ReadConfig(texts));
   MUSTER_RETURN_IF_ERROR(CheckForLibrary(config));
-  // The agent's checks know no free port, so they see the default one.
+  // The agent's validation rejects port 0, so it is given the address without a port.
   const bool takes_free_port = config.bind.ends_with(":0") &&
                                Address::Parse(config.bind.substr(0, config.bind.size() - 2)).ok() &&
                                !Address::Parse(config.bind).ok();
@@ -202,7 +202,7 @@ absl::StatusOr<EventTypeFilter> EventTypeFilter::Parse(const std::string& text) 
         "events", glob, "it matches no event type",
         "write types such as events=member.*,service.*,user,log; or events=none");
   }
-  // Who reads user events must learn of their loss.
+  // A reader of user events also gets the gaps that report lost ones.
   if (choice.Wants("user")) choice.globs_.emplace_back("gap");
   return choice;
 }

@@ -34,7 +34,7 @@ Peer PeerOf(const core::Node& node, const HostId& id, const wire::Attributes& at
       .is_self = id == node.id()};
 }
 
-// The member as it is now. Of one that is not known, only the id.
+// Returns the member's current state, or only its id if it is unknown.
 Peer PeerOf(const core::Node& node, const HostId& id) {
   const core::MemberView* const member = node.member(id);
   return member == nullptr ? Peer{{id}} : PeerOf(node, id, member->attributes(), member->state);
@@ -80,7 +80,7 @@ size_t LibraryEvent::bytes() const {
 Roster MembersOf(const member::Member& member) {
   const core::Node& node = member.driver().node();
   Roster roster{{}, DoubtOf(member, standing::List::kMembers)};
-  // The result of muster_retained() has no room for it.
+  // Also report stale retained values here, because muster_retained() has no field for that.
   if (roster.doubt.empty()) roster.doubt = DoubtOf(member, standing::List::kValues);
   for (size_t i = 0; i < node.members().size(); ++i) {
     const core::MemberView* const shown = node.shown(i);

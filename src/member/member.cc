@@ -33,7 +33,7 @@ Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
 absl::Status Member::Open() {
   std::optional<wire::Tags> tags;
   if (!settings_.keeps_last_tags) tags = settings_.tags;
-  // The other members keep probing during a restart in place.
+  // During a restart in place, peers keep probing us, so a hung disk must not block for long.
   if (is_restart()) folder_.LimitWaits(FolderWriter::kSaveMs);
   MUSTER_ASSIGN_OR_RETURN(OwnIdentity opened,
                           OpenIdentity(settings_.data_dir, settings_.cluster, tags, inherited_.lock,
@@ -63,7 +63,7 @@ absl::StatusOr<runtime::Driver::Config> Member::ConfigureDriver() {
   config.identity.attributes.agent = kVersion;
   config.seed = RandomBits();
   config.credentials = keys_.Provide(identity_->record.key.get());
-  // After a restart in place, the member has missed nothing, and must not be silent.
+  // After a restart in place, no key change was missed, but probes must be answered during startup.
   if (is_restart()) {
     config.stand_in = std::make_shared<runtime::StandIn>(inherited_.sockets.udp, config.identity,
                                                          config.credentials);
@@ -174,7 +174,7 @@ standing::Facts Member::facts() const {
   return facts;
 }
 
-// No event reports the end of a search or of a fetch, so a new member polls until then.
+// No event reports the end of the search for peers or of the initial sync, so a new member polls.
 void Member::WatchMilestones() {
   if (milestones_.was_complete || driver_->was_member() || milestone_timer_.is_active()) return;
   milestone_timer_.Start(kMilestonePollMs, [this] {

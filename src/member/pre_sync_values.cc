@@ -41,7 +41,7 @@ void PreSyncValues::Repeat(const UserEventRef& value) {
 }
 
 void PreSyncValues::SendAgain() {
-  // Reports come after the command, so the map does not change during it.
+  // Reports are delivered after the command returns, so `early_` does not change during the loop.
   const auto send = [this] {
     for (auto& [key, early] : early_) {
       if (!early.is_replaced) continue;

@@ -36,7 +36,7 @@ constexpr ServiceField kServiceFields[] = {
      "expected HTTP status of the response; default: 200 to 399"},
     {"check-timeout", &CheckOptions::timeout, kCheck, kAlsoApi, "0.11.0", "DURATION",
      "health check timeout; default: --every, but at least 1s and at most 10s"},
-    // From kEveryMin to kEveryMax, if there is a check. `run` has no upper limit.
+    // With a health check, the range is kEveryMin to kEveryMax. `muster run` has no upper limit.
     {"every", &ServiceAttributes::every, kCheck, kAlsoApi, nullptr, "DURATION",
      "interval between health checks; default: 2s"},
     {"failures", &ServiceAttributes::failures, kCheck, kConfigAndRun, nullptr, "N",
@@ -99,7 +99,7 @@ absl::Status ParseField(const ServiceField& field, const std::string& text, Chec
   return absl::OkStatus();
 }
 
-// A whole number and one common unit.
+// Returns whether `text` is an integer followed by ms, s, m or h.
 bool IsSimpleDuration(std::string_view text) {
   const std::string_view unit = text.substr(text.find_first_not_of("0123456789"));
   return unit == "ms" || unit == "s" || unit == "m" || unit == "h";
@@ -124,7 +124,7 @@ absl::Status ReadServiceFields(const Json& values, CheckSource source, ServiceAt
       const std::string key = SpellKey(field.key, source);
       if (field.subject != subject || !values.contains(key)) continue;
       std::string text;
-      if (!ReadText(values[key], &text)) text = DumpJson(values[key]);  // true or false
+      if (!ReadText(values[key], &text)) text = DumpJson(values[key]);  // a boolean
       const absl::Status status = std::visit(
           [&](auto member) { return ParseField(field, text, source, &MemberOf(*out, member)); },
           field.member);
@@ -146,7 +146,7 @@ Json WriteServiceFields(const ServiceAttributes& attributes) {
     };
     std::visit(write, field.member);
   }
-  // 0.11.0 reads these values too, after a rollback. It knows neither "1m0s" nor Go's small units.
+  // After a rollback, 0.11.0 reads these values, and it cannot parse "1m0s" or Go's small units.
   const std::string& text = attributes.check_options.timeout;
   if (Duration timeout; ParseDuration(text, &timeout) && !IsSimpleDuration(text)) {
     values["check_timeout"] = FieldToJson(timeout);

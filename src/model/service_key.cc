@@ -13,7 +13,7 @@ constexpr char kWriteAnIp[] =
     "specify the IP at which other hosts reach the service; run 'ip -br address' on its host or in "
     "its container to list the addresses";
 
-// Multicast, and for IPv4 the reserved addresses above it, with the broadcast.
+// Matches unspecified and multicast addresses, and the reserved and broadcast IPv4 addresses.
 bool IsOfNoHost(const Address& ip) {
   return ip.is_unspecified() || (ip.is_v4() ? ip.v4() >> 24 >= 224 : ip.bytes()[0] == 0xff);
 }
@@ -34,7 +34,7 @@ absl::StatusOr<Address> ParseServiceIp(std::string_view text) {
   const absl::StatusOr<Address> read = Address::Parse(text, 1);
   if (!read.ok())
     return Error(errors::kBadService, "address '" + shown + "' is not an IP address", kWriteAnIp);
-  // Without a port of its own, the result follows the default.
+  // The text includes a port if parsing it with two different default ports gives the same one.
   if (read->port() == Address::Parse(text, 2)->port()) {
     return Error(
         errors::kBadService,

@@ -14,7 +14,7 @@ namespace muster::runtime {
 namespace {
 
 constexpr uint64_t kLookupRetryFirstMs = 500;
-// A larger cluster waits one second for each member, so that DNS gets one question a second.
+// A larger cluster waits one second per member, so that DNS gets about one query per second.
 constexpr uint64_t kLookupEverySeconds = 30;
 // Each attempt takes a socket, so one Join command dials a limited number of addresses. The first
 // addresses of each name are dialled even beyond that limit.
@@ -40,8 +40,8 @@ bool HasIpv6(const std::vector<Address>& addresses) {
 struct Dialler::Batch {
   Driver::JoinResult on_result;
   std::function<void()> on_done;
-  size_t open = 0;              // attempts
-  size_t room = kAddressesMax;  // for further addresses
+  size_t open = 0;              // unfinished attempts
+  size_t room = kAddressesMax;  // how many more addresses may be dialled
 
   void Result(const std::string& target, const Address& address, const Error& error) const {
     if (on_result) on_result(target, address, error);
@@ -147,7 +147,7 @@ void Dialler::ProbeOwnSeed() {
 }
 
 void Dialler::RefreshNames() {
-  // A slow command must not hold up the addresses of the others.
+  // Apply each result as it arrives, so that a slow seed command does not delay the other seeds.
   const auto changed = [this] {
     if (!is_closed_) SetSeeds();
   };
@@ -160,7 +160,7 @@ void Dialler::NamesRefreshed() {
   const auto ceiling_ms = static_cast<uint64_t>(node_->options().join_retry_max.millis());
   lookup_retry_ms_ =
       lookup_retry_ms_ == 0 ? kLookupRetryFirstMs : std::min(2 * lookup_retry_ms_, ceiling_ms);
-  // While it tries addresses in vain, the node itself asks for names again.
+  // With known addresses, refresh slowly: the node requests a new lookup itself if joins fail.
   if (!seeds_->addresses().empty()) {
     lookup_retry_ms_ = 1000 * std::max<uint64_t>(kLookupEverySeconds, node_->members().up_count());
   }
@@ -183,7 +183,8 @@ Error Dialler::last_join_error() const {
 std::string Dialler::JoinFailure() const {
   if (!logs_ || join_state() != core::JoinState::kJoining) return "";
   const Error last = last_join_error();
-  // Hosts often share one join list. Their own entry fails before the others have responded.
+  // Hosts often share one join list, and their own entry fails before the others respond. Do not
+  // report that yet.
   if (last.Is(errors::kOwnAddress) && uv_now(loop_) - created_ms_ < JoinWatch::kEveryMs) return "";
   const std::string error = last.Line();
   if (error.empty()) return "";
@@ -286,7 +287,7 @@ void Dialler::OnEvent(const core::Event& event) {
   const auto found = requests_.find(event.request);
   if (event.type != core::EventType::kJoinTried || found == requests_.end()) return;
   posts_.Post([this, request = found->second, peer = event.address, error = event.error] {
-    // The first host of a cluster chooses its address again after it has accepted this join.
+    // Retry once, because the first host of a cluster chooses its address again after this join.
     if (error != nullptr && error->Is(errors::kPeerNotReachable) && !request.is_retry &&
         !is_closed_) {
       return JoinAddresses(request.target, {peer}, Error(), request.batch, /*is_retry=*/true);

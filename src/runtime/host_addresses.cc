@@ -19,7 +19,7 @@
 namespace muster::runtime {
 namespace {
 
-// A router can change thousands of routes at once. The loop has other work, too.
+// Limits the netlink messages per loop iteration, because a router can change thousands of routes.
 constexpr int kKernelMessagesAtOnce = 256;
 
 Lifetime LifetimeOf(unsigned flags) {
@@ -34,7 +34,7 @@ Lifetime LifetimeOf(unsigned flags) {
 
 bool HostHas(const Address& address) {
   ifaddrs* list = nullptr;
-  if (getifaddrs(&list) != 0) return true;  // no false alarm
+  if (getifaddrs(&list) != 0) return true;  // avoids a false alarm
   bool has = false;
   for (const ifaddrs* entry = list; entry != nullptr && !has; entry = entry->ifa_next) {
     has = entry->ifa_addr != nullptr &&
@@ -94,7 +94,7 @@ absl::Status AddressWatch::Start(uv_loop_t* loop, std::function<void()> changed)
     if (fd >= 0) close(fd);
     return failure;
   }
-  // What a message says does not matter, so a lost one is no error.
+  // The content of the messages is ignored, so a buffer overflow need not be reported.
   const int on = 1;
   setsockopt(fd, SOL_NETLINK, NETLINK_NO_ENOBUFS, &on, sizeof on);
   fd_ = fd;

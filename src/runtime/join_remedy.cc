@@ -35,7 +35,7 @@ std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
       peer.port(), ", and that this host has a route: ip route get ", peer.IpToString());
 }
 
-// Empty unless --bind or --advertise accounts for the error.
+// Returns a fix if --bind or --advertise explains the error, and otherwise "".
 std::string RemedyInSettings(const Error& error, const Address& peer, const OwnAddresses& own) {
   const bool is_rejected = error.Is(errors::kNotReachable);
   const bool cannot_leave_host =

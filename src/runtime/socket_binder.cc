@@ -47,7 +47,7 @@ absl::Status SocketBinder::BindAllInterfaces() {
   const bool with_ipv6 = has_ipv6_peer_ || !advertises_ipv4_;
   absl::Status bound = Bind(AllInterfaces(with_ipv6, port));
   if (bound.ok() || !with_ipv6 || (!is_open_ && !advertises_ipv4_)) return bound;
-  // The host may have no IPv6, or another program has that port. The IPv4 peers must not suffer.
+  // Fall back to IPv4 only: the host may have no IPv6, or another process may use that port.
   MUSTER_RETURN_IF_ERROR(Bind(AllInterfaces(false, port)));
   const Error cause = Error::Of(bound);
   ipv6_error_ =

@@ -64,7 +64,7 @@ bool StandIn::Answer(const Address& from, std::string_view bytes) {
   ack_.answers = ping_.sequence;
   ack_.for_run = ping_.from_run;
   encoded_.clear();
-  // Every sender is a stranger here, and gets no more bytes than it has sent.
+  // No sender is verified here, so prevent amplification: the ack must not be larger than the ping.
   if (codec_.EncodePacket(ack_, "", &encoded_) > opened.datagram.size()) return false;
   const seal::DatagramSealer::Outgoing outgoing = sealer_.Seal(from, ping_.sender.hi, encoded_);
   udp_.Send(from, outgoing.bytes, 0);

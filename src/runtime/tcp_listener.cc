@@ -16,7 +16,7 @@ namespace {
 constexpr int kBacklog = 511;
 constexpr uint64_t kAcceptAgainMs = 100;
 
-// A descriptor, or the negative error number.
+// Returns the descriptor, or a negative errno.
 int ListenAt(const Address& address) {
   const bool ipv6 = !address.is_v4();
   const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -63,7 +63,7 @@ void TcpListener::Watch() {
   }
   uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
     auto* const self = static_cast<TcpListener*>(poll->data);
-    // After all reads of this turn, for they can pause us.
+    // Accept after all reads of this loop iteration, because they can pause the listener.
     self->later_->Start(0, [self] { self->AcceptOne(); });
   });
 }

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kFailureDetail = "it has failed";
 
-// No two places have the same bytes, so a piece in the wrong place is noticed.
+// Generates text without repetition, so that a misplaced fragment is detected.
 std::string QueryText(uint64_t seed, size_t bytes) {
   std::string text(bytes + sizeof seed, '\0');
   uint64_t word = Mix64(seed);
@@ -24,7 +24,7 @@ std::string QueryText(uint64_t seed, size_t bytes) {
   return text;
 }
 
-// With the detail of a failure.
+// Returns the size of the response, including the detail text of a failure.
 size_t AnswerBytes(const QueryChecker::Member& member) {
   return member.bytes + (member.said == QueryStatus::kFailed ? kFailureDetail.size() : 0);
 }
@@ -33,7 +33,7 @@ bool HasLongAnswer(const QueryChecker::Member& member) {
   return AnswerBytes(member) > core::asking::kShortAnswerBytesMax;
 }
 
-// Whether the asking node is right to find this status.
+// Returns whether the querying node is justified in reporting this status for the member.
 bool IsTrueReason(QueryStatus status, const QueryChecker::Query& query,
                   const QueryChecker::Member& member, const QueryChecker::Standing& standing) {
   switch (status) {

@@ -10,7 +10,7 @@ namespace muster::sim {
 // ---- Asking ----
 
 int UserQueries::Ask(int host, QuerySpec order) {
-  // Runs without queries pay nothing for them.
+  // The listener is installed only here, so that simulations without queries are not slowed down.
   processes_.SetListener(
       [this](int called, const core::Effects& effects) { Read(called, effects); });
   const core::Node& node = world_.hosts.NodeAt(host);
@@ -66,7 +66,7 @@ void UserQueries::Read(int host, const core::Effects& effects) {
     if (report.kind == Kind::kQuery) OnQuery(host, report);
     if (report.kind == Kind::kResult) OnResult(host, report);
     if (report.kind == Kind::kEnd) checker_.ObserveEnd(world_.now(), FindOpen(host, report.id));
-    // After kOver the host answers all the same, as a slow program does.
+    // kOver is ignored: the host still responds, as a slow handler would.
   }
   const auto open = open_.find(host);
   if (open == open_.end()) return;

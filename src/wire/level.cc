@@ -29,7 +29,8 @@ Level LevelToRead(Reason reason, uint32_t notes) {
 Update ForLevel(Update update, Level level) {
   if (level > Level::kFirst) return update;
   if (update.reason == Reason::kOther) update.reason = Reason::kNone;
-  // Without the note, the record would have another hash, and its member would refute for ever.
+  // Omit attributes with a note that this level does not know. Removing only the note would change
+  // their hash, and the member would refute the record forever.
   if (update.attributes && (update.attributes->notes & ~kAllNotes) != 0) update.attributes.reset();
   return update;
 }

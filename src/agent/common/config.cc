@@ -14,7 +14,7 @@ void ForbidCoreDumps() {
   // (fs/coredump.c), and 1 byte is too little for a file.
   limit.rlim_cur = std::min<rlim_t>(1, limit.rlim_max);
   setrlimit(RLIMIT_CORE, &limit);
-  // This also keeps debuggers away, so it is the last resort.
+  // This also prevents debuggers from attaching, so it is the last resort.
   if (limit.rlim_max == 0) prctl(PR_SET_DUMPABLE, 0);
 }
 

@@ -5,7 +5,7 @@
 namespace muster::agent {
 
 void GlogSink::Install() {
-  static auto* const sink = new GlogSink();  // threads may log while the process ends
+  static auto* const sink = new GlogSink();  // leaked, because threads may log during exit
   runtime::SetLogSink(sink);
 }
 

@@ -7,9 +7,9 @@
 namespace muster::agent {
 namespace {
 
-// More would change no verdict for a host that is alone, or in a small group.
+// Tracking more hosts would not change the self-checks of a host that is alone or in a small group.
 constexpr size_t kOutsidersMax = 256;
-// For jitter, a slow server, and the time until the next look.
+// Extra time for which a record stays fresh: for jitter, a slow server and the scan interval.
 constexpr Duration kFreshSlack = Duration::Seconds(10);
 
 }  // namespace
@@ -28,7 +28,7 @@ void Outsiders::Add(TimePoint now, const store::PresenceRow& row, bool is_readab
   const store::PresenceRecord& record = row.record;
   const Duration period = std::min((row.age + row.expires_in) / 10, PresencePlan::kRefreshMax);
   const Duration fresh_for = std::min(period * 2 + kFreshSlack - row.age, row.expires_in);
-  // A former self at our address writes nothing after our start.
+  // A record with our address that predates our start is from this host's previous identity.
   const bool is_own =
       record.id == node_.id() || (record.address == node_.identity().attributes.address &&
                                   now - row.age - kFreshSlack < first_scan_);
@@ -37,7 +37,7 @@ void Outsiders::Add(TimePoint now, const store::PresenceRow& row, bool is_readab
                     record.address, is_readable, !record.seal.empty()});
 }
 
-// The probes judge a member, and the attempts to join judge one of the last run.
+// Current members are monitored by probes, and members from before our restart by join attempts.
 void Outsiders::DropMembers() {
   std::erase_if(hosts_, [this](const Host& host) {
     const core::MemberView* const member = node_.member(host.id);

@@ -66,7 +66,7 @@ bool Exists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-// The first line that begins with `key`, without it.
+// Returns the remaining words of the first line whose first word is `key`.
 std::vector<std::string> ValuesOf(const std::string& path, const char* key) {
   for (const std::string& line : LinesOf(path)) {
     const std::vector<std::string> words = WordsOf(line);
@@ -78,8 +78,8 @@ std::vector<std::string> ValuesOf(const std::string& path, const char* key) {
 // See resolv.conf(5).
 struct ResolvConf {
   std::vector<Address> servers;
-  std::vector<std::string> searched;  // only the last line counts
-  std::vector<std::string> hidden;    // the domains of earlier lines
+  std::vector<std::string> searched;  // the search domains of the last line that sets them
+  std::vector<std::string> hidden;    // the search domains of earlier lines, which are ignored
   bool rotates = false;
 };
 
@@ -128,7 +128,7 @@ bool HasDelegates(const std::string& root) {
 
 // The servers in the DNS= lines of systemd-resolved, each with its file. See resolved.conf(5).
 std::vector<std::pair<std::string, std::string>> GlobalServers(const std::string& root) {
-  std::map<std::string, std::string> files;  // by name: the first folder that has it
+  std::map<std::string, std::string> files;  // file name -> path in the first directory that has it
   for (const char* folder : {"/etc", "/run", "/usr/local/lib", "/usr/lib"}) {
     const std::string main = absl::StrCat(folder, "/systemd/resolved.conf");
     if (Exists(root + main)) files.emplace("", main);
@@ -175,7 +175,7 @@ std::string DnsmasqLines(const dns::Settings& settings) {
   return lines;
 }
 
-// dnsmasq takes over the name servers, so that no program asks them for Muster's names.
+// Suggests moving the name servers into dnsmasq, so that they never get queries for Muster's names.
 std::string NewResolverRemedy(const ResolvConf& conf, const dns::Settings& settings) {
   std::string lines = DnsmasqLines(settings) + "\nlisten-address=127.0.0.1\nbind-interfaces";
   for (const Address& server : conf.servers) {
@@ -198,7 +198,7 @@ std::string UnboundRemedy(const dns::Settings& settings) {
   return WriteFile("/etc/unbound/unbound.conf.d/muster.conf", "unbound", lines);
 }
 
-// For a host that does not use systemd-resolved.
+// Returns the suggested fix for a host that does not use systemd-resolved.
 std::string OtherRemedy(const std::string& root, const ResolvConf& conf,
                         const dns::Settings& settings) {
   // Without a name server, the C library asks this host.
@@ -208,7 +208,7 @@ std::string OtherRemedy(const std::string& root, const ResolvConf& conf,
            "does not override the name";
   }
   if (server.is_loopback()) {
-    // A program that runs goes before one that is only installed.
+    // Prefer a resolver that is running over one that is only installed.
     std::string dnsmasq = WriteFile(kDnsmasqFile, "dnsmasq", DnsmasqLines(settings));
     if (Exists(root + "/run/dnsmasq/dnsmasq.pid")) return dnsmasq;
     if (Exists(root + "/run/unbound.pid")) return UnboundRemedy(settings);
@@ -222,7 +222,7 @@ std::string OtherRemedy(const std::string& root, const ResolvConf& conf,
   return NewResolverRemedy(conf, settings);
 }
 
-// A look-up can succeed by chance, or only with the full name. So this reads the file.
+// Checks resolv.conf itself, because a lookup can succeed by chance, or only with the full name.
 void CheckResolvConf(const ResolvConf& conf, const dns::Settings& settings, DnsCheck* check) {
   const bool has_agent = std::ranges::count(conf.servers, settings.address) > 0;
   const auto local = std::ranges::count_if(conf.servers, &Address::is_loopback);
@@ -275,7 +275,7 @@ DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
     own_file = server.second;
     return true;
   });
-  // A mixed list works only while resolved happens to use the agent.
+  // If resolved has other global servers too, lookups work only while it happens to use the agent.
   if (fault.empty() && (own_file.empty() || others.empty())) return check;
   if (!others.empty()) {
     absl::StrAppend(&check.finding,
@@ -325,7 +325,7 @@ DnsCheck CheckNames(const DnsCheckInput& patient) {
 
 // ---- Queries ----
 
-// The name of this host. If DNS cannot carry it, that of its address.
+// Returns this host's DNS name, or its HEX.addr name if the member name is not valid in DNS.
 std::string OwnName(const DnsCheckInput& patient, const std::string& domain) {
   if (dns::CanCarryMember(patient.own_name, domain)) {
     return absl::StrCat(patient.own_name, ".node.", domain);
@@ -335,7 +335,7 @@ std::string OwnName(const DnsCheckInput& patient, const std::string& domain) {
   return absl::StrCat(absl::BytesToHexString(bytes), ".addr.", domain);
 }
 
-// RFC 1035, 4.1: one question for A or AAAA.
+// Builds a query with one A or AAAA question (RFC 1035, 4.1).
 std::string QueryFor(const std::string& name, bool is_v4) {
   std::string query = {'M', 'u', 0, 0, 0, 1, 0, 0, 0, 0, 0, 0};
   for (const absl::string_view label : absl::StrSplit(name, '.')) {
@@ -346,7 +346,7 @@ std::string QueryFor(const std::string& name, bool is_v4) {
   return query;
 }
 
-// Empty if the header says NOERROR and has a record.
+// Returns what is wrong with a response, or "" if it has NOERROR and at least one answer record.
 std::string FaultOfAnswer(std::string_view answer) {
   constexpr size_t kHeaderBytes = 12;
   if (answer.size() < kHeaderBytes) return "the response is malformed";
@@ -362,9 +362,9 @@ struct DnsDoctor::Examination {
 
   DnsCheckInput patient;
   std::vector<std::string> names;  // one in each domain
-  // Unset: no answer yet. Empty: the answer is right.
+  // Unset until the agent responds, and empty if its response is correct.
   std::optional<std::string> agent_fault;
-  std::vector<std::optional<std::string>> system_faults;  // by name
+  std::vector<std::optional<std::string>> system_faults;  // one for each of `names`
   std::vector<api::Dns::Examined> waiting;
   runtime::Handle<uv_udp_t> socket;
   std::array<char, 512> buffer{};
@@ -438,7 +438,7 @@ void DnsDoctor::AskSystem() {
       }
       NoteAnswer();
     };
-    // With the last dot, the resolver does not try its search domains.
+    // The trailing dot stops the resolver from trying its search domains.
     const std::string name = now.names[i] + ".";
     if (host_.look_up) {
       host_.look_up(name, take);
@@ -450,7 +450,7 @@ void DnsDoctor::AskSystem() {
   }
 }
 
-// Finish() destroys the parts that call this.
+// Finish() runs from a timer, because it destroys the socket and the resolver that call this.
 void DnsDoctor::NoteAnswer() {
   Examination& now = *examination_;
   const auto is_open = [](const auto& fault) { return !fault.has_value(); };
@@ -476,7 +476,7 @@ void DnsDoctor::Finish() {
                   absl::StrCat("allow UDP and TCP port ", settings.address.port(),
                                " on the loopback interface (lo)")}});
   }
-  size_t shown = 0;  // the first name that is not found
+  size_t shown = 0;  // the index of the first failed lookup, or else 0
   while (shown < ended->names.size() && ended->system_faults[shown] == "") ++shown;
   shown %= ended->names.size();
   disk_.Ask([root = host_.root, settings, name = ended->names[shown],

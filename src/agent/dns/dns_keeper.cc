@@ -12,8 +12,8 @@
 namespace muster::agent {
 namespace {
 
-// Some changes have no event and no version, such as the end of a doubt. It takes a walk over
-// members to see them.
+// The interval of a scan for changes that cause no event and no new version of the member list,
+// such as a list that is no longer stale.
 constexpr uint64_t kReviewMs = 100;
 
 dns::Settings WithSeed(dns::Settings settings, const HostId& self) {
@@ -94,7 +94,7 @@ void DnsKeeper::Refresh() {
   const core::Node& node = sources_.driver->node();
   const uint64_t version = node.showing().version;
   const bool has_changed = std::exchange(version_, version) != version;
-  // A member that had failed before this agent heard of it comes without an event.
+  // No event announces a member that had already failed when this agent learned of it.
   if (has_changed && node.shown_count(wire::State::kFailed) != table_.failed_members()) {
     for (const core::MemberView& member : node.members().all()) {
       if (member.is_tombstone()) Update(member.id());
@@ -139,7 +139,7 @@ void DnsKeeper::Examine(Examined done) {
   const wire::Attributes& own = sources_.driver->node().members().self().attributes();
   DnsCheckInput patient{settings_, own.name, own.address};
   for (const std::string& domain : settings_.domains) {
-    // The longest domain leaves the least room.
+    // Report the domain with the most invalid names. A longer domain leaves less room for a name.
     std::vector<std::string> names = table_.InvalidDnsNames(domain);
     if (names.size() > patient.not_carried.size()) patient.not_carried = std::move(names);
   }

@@ -112,7 +112,8 @@ void NameTable::SetSelf(const Address& address, std::string_view zone) {
   own_zone_ = zone;
 }
 
-// A host that has replaced a failed one must not share its name with the old address.
+// If several members share a name, DNS returns only the live ones, so that a replacement host does
+// not share its name with the failed host's address. If none is live, it returns all.
 void NameTable::ResolveDuplicateNames(const std::string& name) {
   const std::vector<HostId>& namesakes = members_.values.at(name);
   const auto is_live = [this](const HostId& id) {
@@ -230,7 +231,7 @@ NameTable::Candidate NameTable::CandidateOf(const Key& key, const Server& server
 }
 
 void NameTable::Gather(const Servers& servers, std::string_view tag) {
-  // A value takes precedence over a plain tag, even if its instance is down.
+  // A match in a tag's value takes precedence over a plain tag, even if that instance is down.
   const bool is_value = !tag.empty() && std::ranges::any_of(servers, [tag](const auto& each) {
     return std::ranges::count(each.second.tag_values, tag) > 0;
   });
@@ -246,9 +247,9 @@ void NameTable::Gather(const Servers& servers, std::string_view tag) {
   }
 }
 
-// A and AAAA get the same choice: a client that asks for both must not find far servers in one of
-// them. But this host may have no route to the other IP version. So if no near server has the
-// version of this host, a query for that version gets the far ones.
+// A and AAAA queries select the same zones, so that a client that sends both gets no distant
+// servers. However, if no nearby server has this host's IP version, a query for that version gets
+// the distant ones, because this host may have no route to the other version.
 void NameTable::DropFarCandidates(dns::Reach reach) {
   api::NearChoice choice(own_zone_, reach.near_min);
   for (const Candidate& each : candidates_) {
@@ -292,7 +293,7 @@ dns::Names::Found NameTable::FindService(std::string_view name, std::string_view
   for (auto& [instance, zone, server] : candidates_) {
     instance.weight = SrvWeight(server->weight, has_weights);
     has_kept = has_kept || server->is_kept;
-    // "Web" and "web" can have one port.
+    // Skip duplicates: "Web" and "web" can have the same address and port.
     if (found_.empty() || found_.back().address != instance.address) found_.push_back(instance);
   }
   Found found = Conclude(has_kept ? kWhyKept : "");

@@ -11,7 +11,7 @@
 namespace muster::agent {
 namespace {
 
-// Each id twice, for a million members.
+// Enough to list each host ID twice for a million members.
 constexpr size_t kFileBytesMax = size_t{80} << 20;
 
 void WarnIfUnsaved(const absl::Status& status) {

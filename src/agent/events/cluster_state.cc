@@ -16,7 +16,7 @@
 namespace muster::agent {
 namespace {
 
-// The new journal gets the cursors, so that their readers miss nothing of the new cluster.
+// The new journal gets the cursors, so that their readers miss no event of the new cluster.
 absl::Status ArchiveJournal(const std::string& folder, const std::string& cluster,
                             const store::JournalLimits& limits) {
   const store::JournalTime now = {runtime::UnixMicrosNow(), runtime::MonotonicNow()};
@@ -69,7 +69,7 @@ void ClusterState::ReadFiles() {
   const std::optional<std::string> text = note_file_.Read();
   if (!text) return;
   note_ = model::ReadAnswer<PendingChange>(*text).value_or(PendingChange());
-  if (note_.origin.empty()) {  // 0.11.0 wrote it
+  if (note_.origin.empty()) {  // the file was written by 0.11.0
     std::ranges::sort(note_.awaited);
     note_.former = note_.mates;
   }
@@ -83,7 +83,7 @@ void ClusterState::ReadFiles() {
 void ClusterState::NoteChange(const FormerPeers& former_peers) {
   const std::string& former = member_.identity().former_cluster;
   if (note_.cluster.empty()) note_.cluster = former.empty() ? cluster_ : former;
-  // A choice also holds if the host returns to its old name while a change is pending.
+  // The operator's choice also applies if the host returns to its old name during a change.
   if (has_choice() && note_.cluster == cluster_ && !former.empty()) {
     note_ = {.cluster = former, .choice = note_.choice};
   }
@@ -107,7 +107,7 @@ void ClusterState::NoteChange(const FormerPeers& former_peers) {
   bool has_live_peer = false;
   for (const wire::Update& mate : former_peers.members()) {
     note_.mates.push_back(mate.id.ToHex());
-    // One that has left may be in another cluster of the new name, where this host is to follow it.
+    // Do not wait for a peer that has left: it may have moved to another cluster with the new name.
     if (wire::MayReturn(mate.state, mate.reason)) {
       note_.awaited.push_back(mate.id.ToHex());
       note_.names.emplace_back(mate.id.ToHex(), mate.attributes->name);
@@ -118,13 +118,14 @@ void ClusterState::NoteChange(const FormerPeers& former_peers) {
   std::ranges::sort(note_.mates);
   std::ranges::sort(note_.awaited);
   note_.former = note_.mates;
-  // All members choose the same one, so that the new hosts of any two recognize each other.
+  // All members choose the lowest ID as the origin, so that hosts invited by different members
+  // recognize each other.
   note_.origin = member_.identity().record.id().ToHex();
   if (!note_.mates.empty()) note_.origin = std::min(note_.origin, note_.mates[0]);
 }
 
 void ClusterState::Restore() {
-  // If it is not there, the last start has ended after the exchange.
+  // If the archive is gone, the previous process exited after it had exchanged the journals.
   const absl::Status exchanged =
       shelf_.Has(note_.restore) ? shelf_.Exchange(note_.cluster, note_.restore) : absl::OkStatus();
   if (!exchanged.ok()) {
@@ -146,7 +147,7 @@ void ClusterState::Restore() {
 void ClusterState::ApplyChoice(const store::JournalLimits& limits) {
   const std::string data =
       absl::StrCat("the events, retained values and cursors of cluster '", note_.cluster, "'");
-  note_.restore.clear();  // neither choice brings an archive of the new name back
+  note_.restore.clear();  // neither choice restores an archive of the new name
   if (note_.choice.archives) {
     const absl::Status moved = ArchiveJournal(member_.folder().path(), note_.cluster, limits);
     if (!moved.ok()) {
@@ -191,7 +192,7 @@ bool ClusterState::Classify(const core::events::Start& start, bool lacks_past) {
 }
 
 void ClusterState::NoteLastOld(const core::events::Start& start) {
-  // The clock is needed only if an older version has changed the name.
+  // Events are filtered by time only if an older version changed the cluster name.
   TimePoint changed_at = TimePoint::Never();
   const std::optional<int64_t> since = model::ParseTime(note_.since);
   if (since && member_.identity().former_cluster.empty() && note_.via.empty()) {

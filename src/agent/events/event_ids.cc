@@ -7,12 +7,12 @@
 namespace muster::agent {
 namespace {
 
-// The assumed limit on the events of an earlier run whose end is not stored.
+// The assumed maximum number of events of an earlier agent process whose last ID is unknown.
 constexpr uint64_t kEventsOfRunMax = 1'000'000'000;
 
 }  // namespace
 
-// It stays below 10^11, so the journal has room for 170 billion events in each run.
+// The result is below 10^11, which leaves room in the journal for 170 billion events per process.
 uint64_t FirstEventNumber(const HostId& host) {
   return kEventsOfRunMax + HashCombine(host.hi, host.lo) % 99'000 * 1'000'000;
 }
@@ -23,10 +23,10 @@ void EventIdRange::NoteStored(const Sequence& id) {
 
 bool EventIdRange::Contains(const Sequence& id, const Sequence& newest) const {
   if (id > newest) return false;
-  // Before 0.12.0, every agent had ids such as 1-1, so programs use them to name the beginning.
+  // Before 0.12.0, all agents had IDs such as 1-1, so clients use them to mean "from the start".
   if (id.number <= 1) return true;
   if (id.epoch == newest.epoch) return id.number >= first_number;
-  // Those versions count from 0. A run without stored events may have been one of them.
+  // Versions before 0.12.0 count from 0, and any epoch that is not in `high_epochs` may be theirs.
   if (id.number < kEventsOfRunMax) return !high_epochs.contains(id.epoch);
   // The stored events can also be from before the host got a new identity.
   const auto [low, high] = std::minmax(id.number, last_stored.number);

@@ -16,7 +16,7 @@ FormerPeers::FormerPeers(member::Member* member, bool has_cluster_setting)
   member::OwnIdentity& identity = member->identity();
   const std::optional<std::string> saved = file_.Read();
   if (saved) former_ = model::ReadAnswer<FormerCluster>(*saved).value_or(FormerCluster());
-  // With peers in the identity, a run has reached members without removing the file.
+  // If the identity lists peers, an earlier process joined without removing the outdated file.
   if (!identity.record.peers.empty() || !identity.former_peers.empty()) former_ = {};
   const bool is_return = former_.cluster == identity.record.cluster;
   if (!identity.former_cluster.empty() && !is_return && former_.peers.empty()) {
@@ -34,7 +34,7 @@ FormerPeers::FormerPeers(member::Member* member, bool has_cluster_setting)
     identity.record.peers = std::move(peers);
     return;
   }
-  // A host writes no member file until it has a peer, so this is still that of the previous name.
+  // A host writes no member file until it has a peer, so the file is from the previous cluster.
   members_ = member::ReadFormerMembers(member->folder().path(), peers).members;
   std::erase_if(members_, [this](const wire::Update& each) {
     return std::ranges::count(former_.removed, each.id.ToHex()) > 0;
@@ -62,7 +62,7 @@ void FormerPeers::OnChange() {
   former_ = {};
   members_.clear();
   if (!is_back_) return file_.Save(std::nullopt);
-  // The restored peers are only in memory so far.
+  // The restored peers exist only in memory, so save the identity before removing the file.
   member_.Save([this](const absl::Status& saved) {
     if (saved.ok()) file_.Save(std::nullopt);
   });

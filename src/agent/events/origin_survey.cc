@@ -8,7 +8,7 @@ namespace {
 using ownership::Contact;
 
 constexpr Duration kReplyPatience = Duration::Seconds(2);
-// It ends before the next poll.
+// Shorter than the polling interval, so that polls do not overlap.
 constexpr Duration kPollPatience = Duration::Millis(500);
 
 }  // namespace
@@ -50,7 +50,7 @@ std::optional<std::vector<Contact>> OriginSurvey::Collect(core::events::Confinem
     if (other.id() == node.id() || (!other.is_up() && !is_away)) continue;
     const auto found = replies_.find(other.id());
     if (found == replies_.end()) {
-      // An absent member may be switched off, so it must not delay the others.
+      // A member that is away may be switched off, so it must not delay the first decision.
       if (!is_away || change_.is_shared) unasked.push_back(other.id());
     } else if (!is_away || found->second.reply != Contact::Reply::kNone) {
       Contact& contact = contacts.emplace_back(found->second);

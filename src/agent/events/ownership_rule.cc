@@ -13,14 +13,14 @@ using Known = Contact::Known;
 using Reply = Contact::Reply;
 
 enum class Kind : uint8_t {
-  kRelated,  // it belongs to the holder's cluster
-  kForeign,  // it belongs to another one
-  kUnknown,  // a later reply will tell
-  kPlain,    // it claims no origin, so it is either a new host or a member of another cluster
+  kRelated,  // the member belongs to the local host's old cluster
+  kForeign,  // it belongs to another cluster
+  kUnknown,  // undecided until a later reply
+  kPlain,    // it reports no origin, so it is either a new host or a member of another cluster
 };
 
-// `origins` are those of the contacts that have the holder's. They can differ from it, because
-// members do not all remember the same former peers.
+// `origins` holds the origin IDs reported by contacts from the holder's old cluster. They can
+// differ from the holder's own, because members do not all remember the same former peers.
 Kind KindOf(const Holder& holder, const Contact& contact, const std::set<HostId>& origins) {
   const member::OriginAnswer& answer = contact.answer;
   if (contact.reply == Reply::kNone) {
@@ -30,26 +30,28 @@ Kind KindOf(const Holder& holder, const Contact& contact, const std::set<HostId>
     return answer.stage == OriginStage::kArchived ? Kind::kForeign : Kind::kRelated;
   }
   if (contact.known == Known::kAccepted) return Kind::kRelated;
-  // A single moved host archives its data, so it must not take those of a running cluster away.
+  // Wait for an undecided host. If it has moved here alone, it will archive its data, and must not
+  // make a running cluster do so.
   if (answer.stage == OriginStage::kPending && holder.is_shared) return Kind::kUnknown;
   if (answer.stage == OriginStage::kPending || answer.stage == OriginStage::kShared) {
     return Kind::kForeign;
   }
-  // Older versions and the library cannot show their origin. A new host cannot tell which of them
-  // are former peers, so it relies on the host that has invited it.
+  // Older versions and the library cannot report an origin. An invited host cannot tell which of
+  // them are former peers, so it trusts the host that invited it.
   const bool may_be_peer = contact.known == Known::kFormerPeer || holder.is_invited;
   return !answer.has_journal && may_be_peer ? Kind::kRelated : Kind::kPlain;
 }
 
-// `related` has the holder, and the contacts that are known to be related or new.
+// Returns whether `contact` is a new host, rather than a member of another cluster. `related` holds
+// the holder and the contacts already classified as related or new.
 bool IsNew(const Holder& holder, const Contact& contact, const std::set<HostId>& related,
            const std::set<HostId>& former_peers) {
   const bool has_company = holder.is_shared || related.size() > 1;
   if (!contact.answer.has_data && (has_company || contact.known == Known::kFormerPeer)) return true;
-  // If two hosts of different clusters meet, the slower one must not keep its data for that reason.
+  // If two lone hosts of different clusters connect and the other has archived first, archive too.
   if (contact.answer.stage == OriginStage::kArchived && !has_company) return false;
   if (contact.known == Known::kFormerPeer) {
-    // It had no data when it got the new name, and has been among former peers since.
+    // A former peer is also safe if its first peer under the new name was another former peer.
     if (former_peers.contains(contact.answer.first_peer)) return true;
   } else if (contact.answer.had_values) {
     return false;

@@ -11,7 +11,7 @@
 namespace muster::agent {
 namespace {
 
-// The match in the cursor of a handler whose removal was already reported.
+// Stored as a cursor's match text to mark a handler whose removal was already reported.
 constexpr char kRetiredMatch[] = "removed";
 
 }  // namespace
@@ -57,8 +57,8 @@ void HandlerBacklogs::CheckCursors(const std::vector<const HandlerSettings*>& ha
   for (const HandlerKey& each : removed) {
     const store::JournalCursor* const cursor = events_.FindCursor(each.cursor);
     if (cursor == nullptr) continue;
-    // An older version left no match, and also kept the cursors of handlers that were removed
-    // weeks ago. Only a new handler shows that the config has changed since the last run.
+    // Older versions stored no match text, and kept the cursors of long-removed handlers. For such
+    // a cursor, only an added handler shows that the config has changed since the last start.
     if (!each.match.empty() || !added.empty()) {
       HandlerSettings handler = HandlerOfMatch(each.match);
       handler.shown_path = each.cursor;
@@ -80,7 +80,7 @@ bool HandlerBacklogs::Covers(const std::string& to, const std::string& from) con
 std::string HandlerBacklogs::CarryOver(const std::string& from, const HandlerSettings& to) {
   if (const store::JournalCursor* const cursor = events_.FindCursor(from)) {
     const Sequence after = cursor->after;
-    events_.RemoveCursor(to.CursorName());  // it may be a retired one, and cannot move back
+    events_.RemoveCursor(to.CursorName());  // an existing cursor could not be moved back
     // If this fails, so does the next confirmation, which logs the error.
     events_.SetCursor(to.CursorName(), after).IgnoreError();
     events_.SetHandlerMatch(to.CursorName(), to.MatchText());

@@ -19,7 +19,7 @@
 namespace muster::agent {
 namespace {
 
-// "CURSOR PLACE COUNT GIVEN_UP", filled with blanks. No line spans two sectors of a disk.
+// Each line is "CURSOR PLACE COUNT GIVEN_UP", padded with spaces. No line spans two disk sectors.
 constexpr size_t kTriesLineBytes = 128;
 constexpr size_t kTriesFileBytesMax = size_t{1} << 20;
 
@@ -86,8 +86,8 @@ void HandlerTries::Save(const std::string& cursor, const Record& record) {
 
 void HandlerTries::WriteNext() {
   is_writing_ = true;
-  // An event that comes again is the first one of a run. So this also counts the tries of a handler
-  // that takes the whole host down.
+  // Only the first write of each line is synced. A retried event is the first one after a start, so
+  // that suffices to count the attempts of a handler that crashes the whole host.
   bool syncs = false;
   for (const auto& [line, text] : unwritten_) syncs = synced_.insert(line).second || syncs;
   folder_->Run([path = path(), lines = std::exchange(unwritten_, {}),

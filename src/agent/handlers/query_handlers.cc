@@ -14,13 +14,13 @@ namespace {
 
 constexpr Duration kPauseAfterLack = Duration::Millis(200);
 
-// Of descriptors, processes or memory; or the program's file is being written.
+// A shortage of descriptors, processes or memory, or an executable that is still being written.
 bool IsTransientSpawnError(int error) {
   return error == EMFILE || error == ENFILE || error == EAGAIN || error == ENOMEM ||
          error == ETXTBSY;
 }
 
-// The standard error stays on this host, and `problem` names neither the program nor its arguments.
+// The result goes to another host, so it omits the program's name, arguments and standard error.
 core::QueryResult ResultOfRun(const runtime::ProgramRun::Result& run) {
   if (run.problem.empty()) return {.data = run.data};
   return {.status = core::QueryResult::Status::kFailed,
@@ -87,7 +87,7 @@ void QueryHandlers::Drop(uint64_t id) {
   }
 }
 
-// The start of a program costs the loop a few system calls. So each turn has at most one.
+// Starting a program takes several system calls, so at most one starts per event loop iteration.
 void QueryHandlers::Wake() {
   if (waiting_.empty() || std::exchange(is_woken_, true)) return;
   posts_.Post([this] {
@@ -125,7 +125,7 @@ void QueryHandlers::StartNext() {
 }
 
 bool QueryHandlers::PutBack(const Job& job, const runtime::ProgramRun::Result& result) {
-  // The last try leaves time to tell the asking member why it has failed.
+  // Stop retrying early enough to report the failure to the querying member.
   const bool has_time = runtime::MonotonicNow() + kPauseAfterLack * 5 < job.query.until;
   if (!IsTransientSpawnError(result.start_error) || job.is_dropped || !has_time) return false;
   waiting_.push_front(job);

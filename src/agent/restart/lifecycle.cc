@@ -28,7 +28,7 @@ void Lifecycle::Restart(Tried tried) {
   state_ = State::kRestarting;
   steps_.TryProgram([this](const absl::StatusOr<std::string>& version) {
     if (!version.ok()) return Decide(version);
-    // The new program needs the epoch and the peers. Without them the others could miss it.
+    // The new process needs the saved epoch and peers, or else it may fail to rejoin.
     steps_.SaveIdentity([this, version](const absl::Status& saved) {
       if (saved.ok()) return Decide(version);
       Decide(Error::Of(saved).WithKind(errors::Kind::kFailedPrecondition));
@@ -45,7 +45,8 @@ void Lifecycle::Decide(absl::StatusOr<std::string> version) {
   LOG(WARNING) << runtime::DetailLine("restart.refused", ToStd(version.status().message()));
 }
 
-// An agent with another cluster answers none of its present peers, so they would call it failed.
+// After a change of cluster, the agent ignores its current peers. It leaves first, so that they do
+// not declare it failed.
 void Lifecycle::LeaveOldCluster() {
   if (is_ending() || !steps_.ChangesCluster()) return Replace();
   leaves_cluster_ = awaits_leave_ = true;
@@ -55,7 +56,7 @@ void Lifecycle::LeaveOldCluster() {
 void Lifecycle::Replace() {
   steps_.SaveAll([this](bool is_saved) {
     if (is_ending()) return AbandonRestart();
-    // execve() would wait for the thread that the disk holds, and the member would be silent.
+    // If the disk hangs, execve() would wait for the blocked thread, and probes would time out.
     if (is_saved || leaves_cluster_) {
       steps_.ReplaceProgram();
     } else {
@@ -68,11 +69,11 @@ void Lifecycle::Replace() {
 }
 
 void Lifecycle::AbandonRestart() {
-  // An agent that has left cannot run on.
+  // An agent that has already left its cluster cannot keep running.
   if (leaves_cluster_) Stop(state_ == State::kLeaving ? ExitCode::kOk : ExitCode::kError);
   is_api_closed_ = false;
   EndRestart();
-  // The new server would not know of a leave that began at the old one.
+  // The reopened API server would not know of a leave that was requested from the previous one.
   if (state_ == State::kRunning && steps_.is_member_leaving()) state_ = State::kLeaving;
   const absl::Status served = steps_.ReopenApi();
   if (state_ == State::kStopping) {
@@ -107,7 +108,7 @@ void Lifecycle::Stop(ExitCode exit_code) {
   const bool was_leaving = std::exchange(state_, State::kStopping) == State::kLeaving;
   exit_code_ = exit_code;
   steps_.BeginStop(was_leaving);
-  // Otherwise AbandonRestart() does it.
+  // During a restart, AbandonRestart() calls Close() instead.
   if (!is_api_closed_) steps_.Close();
 }
 

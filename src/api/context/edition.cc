@@ -28,7 +28,7 @@ bool Edition::MatchesIfNoneMatch(const Request& request) const {
 
 Reply Edition::ReplyTo(const Request& request) const {
   Reply answer = reply;
-  // The server sends no body with a 304, but names its length (RFC 9110, 8.6).
+  // The body stays: for a 304, the server omits it but still reports its length (RFC 9110, 8.6).
   if (MatchesIfNoneMatch(request)) answer.status = 304;
   return answer;
 }

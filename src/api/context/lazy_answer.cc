@@ -26,7 +26,7 @@ size_t LazyAnswer::Read(char* to, size_t max) {
     taken_ = 0;
   }
   is_idle_ = size < max;
-  // Before the client has the last byte, so that its next request finds the place free.
+  // Free the slot before the client has the last byte, so that its next request can use the slot.
   if (finished()) Unlist();
   return size;
 }

@@ -8,7 +8,7 @@ namespace {
 constexpr uint64_t kUsualBlockSize = 64;
 constexpr size_t kBlockSizeMax = 256;
 
-// What a member's record does not say.
+// Hashes the fields that the member's record hash omits: state, reason, incarnation and times.
 uint64_t StandingOf(const Backend& backend, const core::MemberView& member) {
   const auto state =
       static_cast<uint64_t>(member.state) << 4 | static_cast<uint64_t>(member.reason);
@@ -18,7 +18,7 @@ uint64_t StandingOf(const Backend& backend, const core::MemberView& member) {
   return HashCombine(standing, static_cast<uint64_t>(backend.back_at(member.id()).micros()));
 }
 
-// It changes when somebody sets the clock, and with it all times in a list.
+// Returns the wall clock's offset. Setting the clock changes it, and all timestamps in a list.
 uint64_t ClockOf(const Backend& backend) {
   return static_cast<uint64_t>(backend.ToUnixMicros(TimePoint()));
 }
@@ -75,7 +75,7 @@ const std::shared_ptr<Roster>& Rosters::Current(Need need) {
   return roster_;
 }
 
-// A quick digest of the table, without its round trips.
+// A cheap hash of the member table, excluding round-trip times.
 uint64_t Rosters::Stamp() const {
   uint64_t stamp = ClockOf(backend_);
   for (size_t i = 0, size = backend_.size(); i < size; ++i) {

@@ -8,14 +8,14 @@
 namespace muster::api {
 namespace {
 
-// A topic itself, with its patterns and versions.
+// The estimated size of a topic with its patterns and versions, excluding its editor.
 constexpr size_t kTopicBytes = size_t{16} * 1024;
-// Less memory than this is not worth a timer that wakes the agent.
+// Below this memory use, unused topics are not worth a cleanup timer that wakes the agent.
 constexpr size_t kWorthCleaningBytes = size_t{256} * 1024;
 
 size_t BytesOf(Topic& topic) { return kTopicBytes + topic.editor().bytes(); }
 
-// Each reader and each job holds its topic.
+// Each reader and each job holds a reference to its topic.
 bool IsIdle(const std::shared_ptr<Topic>& topic) { return topic.use_count() == 1; }
 
 }  // namespace
@@ -54,7 +54,7 @@ void Topics::Publish(Topic& topic, const std::shared_ptr<Edition>& edition) {
   const std::shared_ptr<Edition> before = std::exchange(topic.latest_, edition);
   std::vector<uint64_t>& same_at = topic.same_at_;
   if (before && before->news != edition->news) same_at.clear();
-  // If one version had two answers, nobody knows which of them a reader has.
+  // If one version produced two different responses, it is unknown which of them a client has.
   if (!before || before->version < version) same_at.push_back(version);
   waiters_->Wake(&topic, [&](uint64_t& index) {
     if (topic.WasTheSameAt(index)) index = version;
@@ -68,7 +68,7 @@ void Topics::Look(const std::shared_ptr<Topic>& topic) {
   if (topic->is_looking_ || !waiters_->Has(topic.get())) return;
   if (topic->latest_ && topic->latest_->version >= VersionOf(topic->subject_)) return;
   topic->is_looking_ = true;
-  // The first edition begins at once: it must show the version that the reader has.
+  // The first edition starts immediately, because it must show the version that the client has.
   std::shared_ptr<Edition> first = topic->latest_ ? nullptr : topic->editor_->Current(nullptr);
   slices_->Add(nullptr, [this, topic, edition = std::move(first)]() mutable {
     if (edition == nullptr) edition = topic->editor_->Current(nullptr);
@@ -82,12 +82,12 @@ void Topics::Look(const std::shared_ptr<Topic>& topic) {
 }
 
 void Topics::LookAtAll(bool is_heartbeat) {
-  // A list that is whole again in a moment is no reason to end a wait.
+  // A list that is expected to be complete shortly must not end a long poll.
   constexpr standing::List kList = standing::List::kServices;
   const bool is_passing = IsOnItsWay(backend_->facts(), kList);
   const std::string before =
       std::exchange(warning_, is_passing ? backend_->warning() : backend_->warning(kList));
-  // A reader can have missed a warning between two reads, because it has no version.
+  // A warning has no version, so a client can miss it between two requests. Heartbeats repeat it.
   const bool warns = !warning_.empty() && (is_heartbeat || warning_ != before);
   for (const auto& [key, topic] : topics_) {
     if (IsIdle(topic)) continue;

@@ -5,9 +5,9 @@
 namespace muster::api {
 namespace {
 
-// For gossip, the checks of services, handlers and files.
+// Descriptors reserved for gossip, health checks, handlers and files.
 constexpr size_t kAgentDescriptors = 512;
-// libmicrohttpd accepts so many connections before it closes those that they have replaced.
+// libmicrohttpd accepts up to this many connections before it closes those that they replace.
 constexpr size_t kAcceptedAtOnce = 11;
 
 }  // namespace

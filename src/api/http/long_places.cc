@@ -20,7 +20,7 @@ bool IsLong(const Request& request) {
   if (!target.ok() || target->path.size() < 2 || target->path[0] != "v1") return false;
   const std::string& subject = target->path[1];
   if (request.method == "PUT") return subject == "services" && target->Flag("hold").value_or(false);
-  // The body is not parsed here, because the rights of its sender are not known yet.
+  // The body is not parsed here, because the caller's permissions are not known yet.
   if (subject == "user-events") return request.body.find("\"wait\"") != std::string::npos;
   if (subject == "queries") return target->path.size() == 2;
   if (subject == "status" && target->path.back() == "all") return true;

@@ -16,7 +16,7 @@
 namespace muster::api {
 namespace {
 
-// What a stream sends in one write. A client that does not read keeps a copy of at most this size.
+// The size of one write, and the most that is buffered for a client that does not read.
 constexpr size_t kChunkBytes = 16 * 1024;
 // Room for the size of a chunk in hexadecimal digits, with CR LF.
 constexpr size_t kChunkHeadBytes = 8;
@@ -61,7 +61,8 @@ StreamWriter::StreamWriter(WriteQueue* queue, const Socket& socket,
       source_(std::move(source)),
       ended_(std::move(ended)),
       stall_(queue->loop_) {
-  // libmicrohttpd holds the header back for the first chunk. A unix socket refuses both options.
+  // libmicrohttpd corks the socket to delay the header until the first chunk, so undo that. On a
+  // unix socket, both calls fail harmlessly.
   const int off = 0, on = 1;
   setsockopt(socket_.fd, IPPROTO_TCP, TCP_CORK, &off, sizeof(off));
   setsockopt(socket_.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
@@ -96,7 +97,7 @@ void StreamWriter::Write() {
   const bool was_full = !unsent_.empty();
   const std::string_view bytes = was_full ? unsent_ : ReadChunk();
   const std::optional<std::string_view> rest = Send(bytes);
-  // Without a watch, nothing would tell that the socket has room again.
+  // Without the poll handle, nothing would report that the socket is writable again.
   if (!rest || (!rest->empty() && !poll_.is_open())) return End(false);
   if (!rest->empty()) {
     if (!was_full || rest->size() < bytes.size()) {
@@ -148,7 +149,7 @@ void StreamWriter::Watch(int events) {
     auto* const self = static_cast<StreamWriter*>(poll->data);
     if (status < 0) return self->End(false);
     if ((seen & UV_DISCONNECT) != 0) {
-      // A client that has closed only its own side still gets what the source has now.
+      // A client that has closed only its sending side still gets the data that is available now.
       uv_poll_stop(poll);
       self->is_finishing_ = true;
     } else {

@@ -10,7 +10,7 @@
 namespace muster::api {
 namespace {
 
-// For each byte, the letter after its backslash; zero if it needs no escape.
+// The letter after the backslash in each byte's JSON escape, or zero if it needs no escape.
 constexpr std::array<char, 256> kEscapeLetters = [] {
   std::array<char, 256> letters = {};
   std::fill_n(letters.begin(), ' ', 'u');

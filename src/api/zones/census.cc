@@ -10,7 +10,8 @@
 namespace muster::api {
 namespace {
 
-// The verdicts on one outage take up to 2.5 tolerances, and hosts do not lose power in one instant.
+// Failures this close together count as one outage. Declaring them takes up to 2.5 failure
+// detection timeouts, and hosts do not all lose power at the same instant.
 constexpr Duration kTogetherMin = Duration::Seconds(60);
 constexpr int64_t kTogetherTolerances = 3;
 // A single failure says nothing about its zone.
@@ -42,7 +43,7 @@ void ZoneCensus::Add(std::string_view zone, std::string_view status, std::string
   if (is_up) {
     ++counts.up;
   } else if (reason == "not back in time") {
-    ++counts.absent;  // its time is the end of its absence, not that of a fault
+    ++counts.absent;  // its timestamp is the end of its announced downtime, not the time of a fault
   } else if (status == "failed") {
     const bool answers = reason == "process gone" || reason == "process frozen";
     const Sign silence = reason == "lossy" ? Sign::kLossy : Sign::kSilent;
@@ -92,7 +93,7 @@ LostZone ZoneCensus::Describe(const std::string& name, const Zone& zone) const {
   return lost;
 }
 
-// If all other zones go silent at once, one broken link is likelier than several.
+// If all other zones stop responding together, our own zone's link is the likeliest cause.
 void ZoneCensus::AttributeToLocalLink(std::vector<LostZone>* lost) const {
   if (far_up_ > 0 || lost->empty()) return;
   const int64_t last_us = std::ranges::max(*lost, {}, &LostZone::last_us).last_us;
@@ -112,7 +113,7 @@ std::vector<LostZone> ZoneCensus::Lost() const {
   for (const auto& [name, zone] : zones_) {
     if (zone.up > 0 || zone.failures.size() < kFailuresMin || name == own_zone_) continue;
     LostZone candidate = Describe(name, zone);
-    // A member that was heard after the failures has outlived them.
+    // The zone is not lost if one of its members was still in contact after the last failure.
     if (candidate.members < kFailuresMin || zone.last_spoke_us > candidate.last_us) continue;
     lost.push_back(std::move(candidate));
   }

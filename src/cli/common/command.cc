@@ -82,7 +82,7 @@ std::string CommandDef::group() const {
 
 std::string CommandDef::word() const {
   const std::string name = text.name;
-  return name.substr(name.find(' ') + 1);  // npos + 1 is the beginning
+  return name.substr(name.find(' ') + 1);  // without a space, npos + 1 is 0
 }
 
 }  // namespace muster::cli

@@ -12,21 +12,21 @@
 namespace muster::cli {
 namespace {
 
-// What commands send, and the first agents did not know.
+// A feature of API requests that agents before `version` do not support.
 struct VersionedFeature {
-  std::string_view path;  // its beginning
-  std::string part;       // of the path or the body
+  std::string_view path;  // a prefix of the request path
+  std::string part;       // a substring of the path or the body
   std::string command;
   std::string version;
   std::string remedy = "install the new version on its host, and run 'sudo muster restart' there";
 };
 
-// The newest come first.
+// Returns the features, newest first.
 std::vector<VersionedFeature> VersionedFeatures() {
   std::vector<VersionedFeature> all = {
       {"/v1/services/", "/retire", "deregister --retire", "1.1.0"},
       {"/v1/", "negation=", "... --tag KEY!=VALUE or !KEY", "0.14.0"},
-      // The usual remedy would apply the new name without the choice.
+      // The default remedy would apply the new cluster name without the --cluster-data choice.
       {"/v1/restart", "cluster_data=", "restart --cluster-data", "0.13.0",
        "put the old cluster name back, install the new version, and run 'sudo muster restart'; "
        "then change the name again, and repeat this command"},

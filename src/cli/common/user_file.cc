@@ -63,7 +63,7 @@ Result<std::string> ReadUserFile(const UserFile& file, struct stat* info) {
   }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
   if (text.ok()) {
-    bytes.erase(0, bytes.size() - text->size());  // a byte order mark
+    bytes.erase(0, bytes.size() - text->size());  // removes any byte order mark
     return bytes;
   }
   Failure failure(file.exit, Error::Of(text.status()).During(what));

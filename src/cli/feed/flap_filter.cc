@@ -6,7 +6,7 @@
 namespace muster::cli {
 
 bool FlapFilter::Note(TimePoint now, bool is_up, bool is_draining, Record* record) {
-  // Before the change, so that a steady time counts even if nobody has looked at its end.
+  // This precedes the change, so that a stable period counts even if no call observed its end.
   if (record->flaps && record->is_up && now - record->since >= kSteadyAfter) {
     record->flaps = false;
     record->falls.resize(kFalls - 1);

@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kNamesInWarningMax = 5;
 
-// Resolvers ignore case, and dots at the end.
+// Resolvers ignore case and trailing dots.
 std::string AsResolversReadIt(std::string_view name) {
   return absl::AsciiStrToLower(ToAbsl(name.substr(0, name.find_last_not_of('.') + 1)));
 }

@@ -19,12 +19,13 @@ Phase PhaseOf(const api::ServiceAnswer& service) {
 }
 
 bool HasCrashed(const api::ServiceAnswer& service) {
-  // A failed health check is either not counted, or counted as inferred.
+  // An inferred crash count comes from failed health checks, so it does not prove a crash.
   return (service.crashes.value_or(0) > 0 && !service.crashes_inferred.value_or(false)) ||
          model::KindOfReason(service.reason) == model::ReasonKind::kFailedApplication;
 }
 
-// Whether an application of this service can be listening, and is not left over from before `time`.
+// Returns whether `other` may be listening. A broken or draining instance counts only if it changed
+// to that state after `time`.
 bool IsActiveAfter(const ListedInstance& other, TimePoint time) {
   if (other.phase == Phase::kHealthy || other.phase == Phase::kStarting) return true;
   return (other.phase == Phase::kBroken || other.phase == Phase::kDraining) && other.since > time;
@@ -51,7 +52,7 @@ void LastList::Inherit(const std::vector<KeptInstance>& instances) {
   for (const KeptInstance& each : instances) {
     Record& record = kept_[KeyOf(each.instance)];
     static_cast<KeptInstance&>(record) = each;
-    // It is unknown when these instances were last up.
+    // Aliases cannot be inferred, because it is unknown when these instances were last up.
     record.needs_aliases = false;
   }
 }
@@ -60,7 +61,7 @@ void LastList::Note(TimePoint now, const std::vector<Instance>& up,
                     const std::vector<Instance>& listed, const std::vector<Instance>& draining) {
   if (!start_) {
     start_ = now;
-    // An inherited list says nothing about the instances that are up now.
+    // The inherited list is obsolete if any instance is up.
     if (!up.empty()) kept_.clear();
     for (auto& [key, record] : kept_) {
       record.up_since = now;
@@ -75,7 +76,7 @@ void LastList::Note(TimePoint now, const std::vector<Instance>& up,
     return;
   }
   has_lost_address_ = false;
-  // Instances recover one by one, and the first can fail again.
+  // Remember the kept instances, because they recover one by one and the first can fail again.
   for (auto& [key, record] : kept_) {
     record.up_until = now;
     record.was_kept = true;
@@ -137,7 +138,7 @@ bool LastList::IsLongEnough(TimePoint begin, TimePoint end) const {
 }
 
 bool LastList::IsAlias(const Record& record, const ListedInstance& other) const {
-  // A new member with the same IP address is a replacement host.
+  // Another member with the same IP address is a replacement host, not an alias.
   const Instance& own = record.instance;
   if (!own.has_own_address && other.instance.member_id != own.member_id) return false;
   if (other.phase == Phase::kStarting) return false;
@@ -160,7 +161,7 @@ std::vector<Instance> LastList::Review(const std::vector<ListedInstance>& all) {
     bool fails_check = false;
     const Instance* successor = nullptr;
     const std::vector<const ListedInstance*>& there = by_address[record.instance.address];
-    // After a start of their agent, all names of an application are starting together.
+    // After an agent starts, all service names of one application are `starting` together.
     const bool is_starting = std::ranges::any_of(there, [&](const ListedInstance* each) {
       return each->phase == Phase::kStarting && KeyOf(each->instance) == it->first;
     });

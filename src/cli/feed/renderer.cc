@@ -34,8 +34,8 @@ Result<std::optional<std::string>> Renderer::Render(std::string input, bool may_
 
 Result<std::string> Renderer::Run(bool may_be_empty) const {
   std::string output;
-  // The capacity doubles. From this start, it ends just above the limit instead of at up to twice
-  // it.
+  // The capacity doubles as the output grows. With this initial size, it ends just above the limit
+  // instead of at up to twice the limit.
   output.reserve((kRenderedBytesMax >> 10) + 128);
   const std::optional<int> exit_code =
       context_.process.RunShell({.text = command_,

@@ -19,7 +19,7 @@ class InputEncoder {
 
   api::Json Encode(const Member& member, bool is_up) {
     const absl::StatusOr<Address> address = Address::Parse(member.address);
-    // Most suspicions are refuted, so they must not cause a reload.
+    // A suspect is shown as alive, because most suspicions are refuted and must not cause a reload.
     return {{"name", Text(member.name)},
             {"id", Text(member.id)},
             {"ip", address.ok() ? address->IpToString() : ""},
@@ -115,7 +115,7 @@ RendererInput MakeRendererInput(const FeedOptions& options, const std::vector<In
             ? encoder.Encode(*instance, "flapping", "")
             : encoder.Encode(*instance, each.status, each.reason);
   }
-  // Jinja2 reserves the name "self".
+  // The key is "local", because Jinja2 reserves the name "self".
   api::Json input = {{"local", nullptr}, {"members", nullptr}, {"services", api::Json::object()}};
   std::map<std::pair<std::string, std::string>, api::Json> hosts;
   for (const Member& each : members.list().members) {

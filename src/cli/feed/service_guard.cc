@@ -15,7 +15,7 @@ namespace muster::cli {
 namespace {
 
 constexpr Duration kReviewInterval = Duration::Seconds(1);
-// The agent limits the size of a request's patterns. For more ports, it is asked for all instances.
+// The agent limits the size of a request's patterns. With more ports, all instances are requested.
 constexpr size_t kPortPatternsMax = 8;
 
 struct PrometheusTarget {
@@ -40,7 +40,7 @@ bool IsSameEndpoint(const Instance& a, const Instance& b) {
   return a.address == b.address && a.service == b.service;
 }
 
-// The order of the agent's list.
+// Sorts in the same order as the agent's list.
 bool IsListedBefore(const Instance& a, const Instance& b) {
   const uint16_t port_a = a.address.port(), port_b = b.address.port();
   return std::tie(a.member_id, a.service, port_a, a.has_own_address, a.address) <
@@ -130,7 +130,8 @@ std::optional<Failure> ServiceGuard::DropReplaced(api::ServicesAnswer* answer) {
   std::set<uint16_t> ports;
   for (const api::ServiceAnswer& each : *answer->kept) {
     const std::optional<Instance> instance = ReadInstance(each);
-    // Any member can register an address that is not its own under a second name.
+    // Skip instances with an explicit address, because any member can register such an address
+    // under a second name.
     if (!instance || instance->has_own_address) continue;
     const size_t group = GroupOf(*instance);
     if (group == groups_.size() || groups_[group].name.empty()) continue;
@@ -176,7 +177,7 @@ std::optional<Failure> ServiceGuard::Update(const std::vector<Instance>& present
     Group& group = groups_[i];
     group.list.Note(context_.clock.Now(), up_of[i], listed_of[i], draining_of[i]);
     group.is_missing = listed_of[i].empty();
-    // What a glob selects is kept only if the whole list would otherwise be empty.
+    // The instances that a glob selects are kept only if the whole list would otherwise be empty.
     if (group.name.empty() && !up.empty()) group.list.Clear();
     ports.merge(group.list.PortsToReview());
   }
@@ -194,7 +195,7 @@ std::optional<Failure> ServiceGuard::Update(const std::vector<Instance>& present
     }
     for (Instance& each : group.list.Kept()) kept_.push_back(std::move(each));
   }
-  // Otherwise, the feed reports that the whole selection is empty.
+  // If the whole selection is empty, the feed reports that instead of a warning for each service.
   if (listed.empty() && kept_.empty() && !allows_empty()) return std::nullopt;
   for (Group& group : groups_) WarnOfOutage(&group);
   return std::nullopt;
@@ -232,7 +233,7 @@ void ServiceGuard::Complete(std::vector<Instance>* instances) const {
            (group < groups_.size() && !groups_[group].name.empty() && !groups_[group].list.is_up());
   });
   for (const Instance& each : kept_) instances->emplace_back(each).is_draining = false;
-  // An outage that changes no server must not change the file.
+  // Restore the agent's order, so that an outage that changes no server does not change the file.
   std::ranges::stable_sort(*instances, IsListedBefore);
 }
 
@@ -241,7 +242,7 @@ std::string ServiceGuard::CompleteTargets(std::string targets,
   if (groups_.empty() || options_.once) return targets;
   std::vector<PrometheusTarget> all = ReadPrometheusTargets(targets);
   const size_t count = all.size();
-  // The last instance of a service can also have ended since the feed has read `listed`.
+  // The last instance of a service may also have stopped since the feed read `listed`.
   std::set<std::string> missing = services();
   if (all.empty()) {
     for (const Instance& each : kept_) missing.insert(each.service);
@@ -278,7 +279,8 @@ void ServiceGuard::Commit() {
 void ServiceGuard::Save(size_t checksum) {
   if (groups_.empty() || options_.once) return;
   const std::optional<Failure> failure = saved_.Save(committed_, checksum);
-  // A feed for one service keeps its file across a restart anyway, and may lack the permission.
+  // A feed for one service does not warn: it keeps its output across a restart anyway, and may lack
+  // permission to write the saved lists.
   if (groups_.size() > 1) save_problem_.Note(failure);
 }
 

@@ -31,7 +31,7 @@ namespace {
 constexpr size_t kFolderFilesMax = 1000;
 constexpr size_t kFolderBytesMax = size_t{4} << 20;
 
-// From editors, patch, sed, Ansible, Puppet, and the package managers.
+// The suffixes of backup files from editors, patch, sed, Ansible, Puppet and package managers.
 constexpr std::string_view kBackupEndings[] = {
     "~",         ".bak",      ".backup",      ".old",      ".orig",        ".rej",
     ".save",     ".swp",      ".puppet-bak",  ".dpkg-bak", ".dpkg-backup", ".dpkg-dist",
@@ -65,7 +65,7 @@ void WarnOfUnreadEntries(const std::string& folder, std::vector<std::string> pat
       absl::StrCat(paths.size() - kFolderFilesMax, " more entries of ", folder, " are not read"));
 }
 
-// In the order of their names. Empty if there is no folder.
+// Returns the .toml files of the config directory, sorted by name, or none if it does not exist.
 Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
                                                  std::vector<std::string>* warnings) {
   const std::string folder = absl::StrCat(absl::StripSuffix(config_path, ".toml"), ".d");
@@ -104,7 +104,7 @@ Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
   return paths;
 }
 
-// Tables are equal if they differ only in their place.
+// The comparison ignores `place`, which is where a table was defined.
 template <typename Table>
 bool HasEqualTable(const std::vector<Table>& tables, Table table) {
   return std::ranges::any_of(tables, [&table](const Table& other) {
@@ -124,8 +124,8 @@ bool ContainsLines(const std::string& text, const std::string& lines) {
   return absl::StrContains(normalized(text), normalized(lines));
 }
 
-// A tool may have assembled the config file from the files of its folder. Removes from `part` what
-// `config` already has, and returns whether there was any.
+// A tool may have assembled the config file from the files of its directory. Removes from `part`
+// what `config` already has, and returns whether anything was removed.
 bool RemoveAssembled(const ConfigFile& config, const ConfigSource& source,
                      Result<ConfigFile>* part) {
   // A part that is not valid by itself, such as half of a table, can only be compared as text.
@@ -170,7 +170,7 @@ void WarnOfEqualHandlers(ConfigFile* file) {
   std::map<std::tuple<Words, Words, std::string, Words>, size_t> first;
   for (size_t i = 0; i < file->handlers.size(); ++i) {
     const agent::HandlerConfig& each = file->handlers[i];
-    if (each.types == Words{"query"}) continue;  // only the first one gets a query
+    if (each.types == Words{"query"}) continue;  // only the first matching handler gets a query
     const auto [found, is_new] =
         first.emplace(std::tie(each.run, each.types, each.name, each.tags), i);
     if (is_new) continue;

@@ -12,7 +12,7 @@
 namespace muster::cli {
 namespace {
 
-// As in Linux.
+// The limit of Linux on symbolic links in one path.
 constexpr int kLinksFollowedMax = 40;
 
 // Resolves a path one entry at a time. It holds each entry open, so that a rename cannot make it
@@ -82,7 +82,7 @@ std::optional<UntrustedEntry> FindUntrustedEntry(const ConfigSource& config,
   const std::filesystem::path folder = path.parent_path();
   PathWalk walk(folder.parent_path());
   if (auto entry = walk.Follow(folder.filename() / path.filename(), is_trusted)) return entry;
-  // Otherwise the path has changed since the file was read.
+  // If the walk ends elsewhere, the path changed after the read, so check the file's owner.
   if (walk.IsAt(file.info) || is_trusted(file.info.st_uid)) return std::nullopt;
   return UntrustedEntry{file.path, file.info.st_uid};
 }

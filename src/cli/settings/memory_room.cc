@@ -15,7 +15,8 @@
 namespace muster::cli {
 namespace {
 
-// The number after `key`, in the first line that begins with it. Nothing for "max" or "unlimited".
+// Returns the number after `key` in the first line that begins with it, or nullopt for "max" or
+// "unlimited".
 std::optional<int64_t> NumberInFile(const std::string& path, std::string_view key = "") {
   std::ifstream file(path);
   for (std::string line; std::getline(file, line);) {
@@ -33,8 +34,8 @@ void Tighten(MemoryRoom* room, const MemoryRoom& other) {
   room->bytes = std::max<int64_t>(room->bytes, 0);
 }
 
-// The limits of all groups above count, too. The page cache gives way, so it does not count as
-// used.
+// Applies the limits of the cgroup and its ancestors. The page cache can be reclaimed, so it does
+// not count as used.
 void TightenByCgroup(MemoryRoom* room, const std::string& top, std::string group,
                      const char* limit_file, const char* used_key) {
   while (true) {
@@ -94,7 +95,7 @@ OutOfMemoryExit::~OutOfMemoryExit() {
   present_exit = nullptr;
 }
 
-// It must not allocate.
+// This runs when memory is exhausted, so it must not allocate.
 void OutOfMemoryExit::Exit() {
   const std::string& text = present_exit->text_;
   [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, text.data(), text.size());

@@ -9,9 +9,9 @@
 namespace muster::cli {
 namespace {
 
-// Fitted to runs of 300 to 3,000 members. Each member has a table of all members, so memory and the
-// work of the start grow with the number of pairs. In a large start, rumours also come faster than
-// a member can tell them: it has one waiting about nearly every other member.
+// Fitted to simulations of 300 to 3,000 members. Each member has a table of all members, so memory
+// and startup work grow with the number of pairs. When a large cluster starts, updates also arrive
+// faster than a member can gossip them, so it queues one for nearly every other member.
 constexpr int64_t kSimBytesAtLeast = int64_t{4} << 20;
 constexpr int64_t kSimBytesPerMember = 145'000;
 constexpr int64_t kSimBytesPerPair = 40;
@@ -27,7 +27,7 @@ int64_t SimBytesFor(int64_t members) {
   return kSimBytesAtLeast + each * members;
 }
 
-// The run keeps a record of most things that it does to a member, and of each pair of groups.
+// Most actions keep a record for each affected member, and for each pair of groups.
 int64_t SimBytesOfActions(const sim::Plan& plan) {
   constexpr size_t kBytesPerRecord = 120;
   const auto all = static_cast<size_t>(plan.members) + static_cast<size_t>(plan.joiners());
@@ -73,7 +73,7 @@ std::string SimCost::ToText() const {
 std::optional<Failure> CheckMemory(const sim::Plan& plan, const MemoryRoom& room) {
   const SimCost cost = SimCost::Of(plan);
   if (cost.bytes <= room.bytes) return std::nullopt;
-  // With a reserve, so that the advice still holds when a little less memory is free.
+  // Keep 10% in reserve, so that the suggested size still fits when a little less memory is free.
   const int joiners = plan.joiners();
   int fitting = plan.members;
   const int64_t left = room.bytes - room.bytes / 10 - SimBytesOfActions(plan);

@@ -26,7 +26,7 @@ std::string_view LineAt(std::string_view text, size_t number) {
   return Trim(text.substr(0, text.find('\n')));
 }
 
-// For mistakes of the editor, and files that are not meant as TOML. Empty: none of these.
+// Returns a fix for a wrong encoding, line ending or file format, or "" if none applies.
 std::string RemedyOfForm(std::string_view text, std::string_view line, const std::string& example) {
   if (!IsUtf8(text)) return "save the file as UTF-8; it has another encoding, such as Latin-1";
   if (text.find('\n') == std::string::npos && text.find('\r') != std::string::npos) {

@@ -10,7 +10,7 @@ namespace muster::cli {
 namespace {
 
 constexpr size_t kTomlLevelsMax = 32;
-constexpr size_t kTomlTablesMax = 100'000;  // as many as a scenario can have events
+constexpr size_t kTomlTablesMax = 100'000;  // the maximum number of events in a scenario
 constexpr size_t kTomlValuesMax = 2'000'000;
 
 // The offset of the last character of the string that begins at `at`.
@@ -24,22 +24,22 @@ size_t EndOfString(std::string_view text, size_t at) {
     } else if (!is_multiline && (text[at] == quote || text[at] == '\n')) {
       return at;
     } else if (is_multiline && text.substr(at).starts_with(three)) {
-      // The text itself can end with quotes.
+      // The string's content can end with quotes, right before the closing three.
       return std::min(text.find_first_not_of(quote, at), text.size()) - 1;
     }
   }
   return text.size() - 1;
 }
 
-// What a text has up to some character.
+// Running counts for the TOML text that has been scanned so far.
 struct TomlCounts {
-  size_t brackets = 0;  // that are open
-  size_t dots = 0;      // of the current key or value
-  size_t tables = 0;    // headers, and dots in keys
+  size_t brackets = 0;  // open brackets and braces
+  size_t dots = 0;      // dots in the current key or value
+  size_t tables = 0;    // table headers, plus dots in keys
   size_t values = 0;
-  bool is_value = false;  // behind the first '=' of a statement
+  bool is_value = false;  // true after the first '=' of a statement
 
-  // Takes a character outside of strings and comments.
+  // Counts a character that is outside strings and comments.
   void Take(char c) {
     if (c == '.') {
       ++dots;

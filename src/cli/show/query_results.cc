@@ -21,20 +21,20 @@ constexpr size_t kAnswerCellMax = 48;  // columns
 constexpr size_t kAnswerRowsMax = 10;  // on a terminal
 constexpr size_t kBinaryBytesShown = 8;
 constexpr size_t kTabStop = 8;
-// Before each row of a user's text, so that none can pass for a line of Muster.
+// Prefixes each line of a response, so that it cannot be mistaken for Muster's own output.
 constexpr std::string_view kAnswerMargin = "  | ";
 
 struct ResultGroup {
   const QueryResults::ResultGroupKey* said;
   std::vector<std::string> names;       // in natural order
-  std::vector<std::string> rows = {};   // of its text, escaped
+  std::vector<std::string> rows = {};   // the lines of the response, escaped
   std::string before = {}, after = {};  // notes about the text
 
   bool has_answered() const { return said->result == api::kQueryAnswered; }
   Paint paint() const { return has_answered() ? Paint::kGood : Paint::kBad; }
 };
 
-// A few bad bytes leave a text readable.
+// Text with only a few invalid bytes does not count as binary.
 bool LooksBinary(const std::string& bytes) {
   return bytes.find('\0') != std::string::npos ||
          (!IsUtf8(bytes) && TerminalSafe(bytes).size() > 2 * bytes.size());
@@ -50,7 +50,7 @@ std::string EscapedWithTabs(absl::string_view line) {
   return text;
 }
 
-// `columns`: 0 keeps each line whole.
+// Wraps the lines at `columns`, unless that is 0.
 std::vector<std::string> RowsOfText(const std::string& text, size_t columns) {
   std::vector<std::string> rows;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
@@ -76,7 +76,8 @@ void FillText(size_t columns, ResultGroup* group) {
   }
 }
 
-// Keeps the rows where the text begins to differ from `usual`. Returns whether it has cut.
+// Shortens the rows to an excerpt where they begin to differ from `usual`. Returns whether any row
+// was removed.
 bool KeepExcerpt(const std::vector<std::string>& usual, ResultGroup* group) {
   std::vector<std::string>& rows = group->rows;
   constexpr auto kMax = static_cast<ptrdiff_t>(kAnswerRowsMax);
@@ -90,7 +91,8 @@ bool KeepExcerpt(const std::vector<std::string>& usual, ResultGroup* group) {
   return true;
 }
 
-// Two groups must never look the same. Blanks, escapes and what is cut can hide a difference.
+// Adds a note to groups that would look identical, because spaces, escapes or truncation hide their
+// difference.
 void MarkLookalikes(std::vector<ResultGroup>* groups) {
   std::map<std::string, const std::string*> seen;
   for (ResultGroup& group : *groups) {
@@ -177,7 +179,7 @@ void QueryResults::Add(const api::QueryResultAnswer& result) {
   if (!said.is_binary && said.bytes.ends_with('\n')) said.bytes.pop_back();
   if (result.exit_code) {
     absl::StrAppend(&said.result, " (exit ", *result.exit_code, ")");
-    // The same words are not shown twice.
+    // Drop a detail that only repeats the exit code.
     if (said.detail == absl::StrCat("exit code ", *result.exit_code)) said.detail.clear();
   }
   names_[std::move(said)].push_back(result.member.name.empty() ? result.member.id
@@ -206,7 +208,7 @@ std::string QueryResults::Render(const Output& output, const std::string& summar
       groups, [&output](const ResultGroup& group) { return FitsARow(group, output); });
 
   bool is_cut = false, has_binary = false;
-  // Backwards: the others are compared with the whole text of the first one.
+  // The first group is shortened last, because the others are compared with its full text.
   for (size_t i = groups.size(); i-- > 0;) {
     ResultGroup& group = groups[i];
     has_binary |= group.said->is_binary;

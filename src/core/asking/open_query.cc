@@ -115,7 +115,7 @@ OpenQuery::Member* OpenQuery::Hear(const HostId& from, const QueryRef& ref) {
                        [](const Member& member, const HostId& id) { return member.id < id; });
   if (found == members_.end() || found->id != from || found->boot == 0) return nullptr;
   const MemberView* member = tools_.view.Find(from);
-  // A stream that loses packets delivers old requests late. That is no round trip.
+  // Skip the sample if requests are copied over TCP, which delivers them late after packet loss.
   if (ref.stamp != 0 && ref.stamp <= found->stamp &&
       (member == nullptr || !tools_.turn.out.IsCopyingTo(member->attributes().address))) {
     const TimePoint sent = began_ + Duration::Micros(static_cast<int64_t>(ref.stamp - 1));
@@ -130,7 +130,7 @@ void OpenQuery::QueueForBatch(Member* member, const QueryRef& ref) {
   if (member->stage == Stage::kInLine || (is_in_batch && ref.stamp != member->stamp)) return;
   member->silences = 0;
   Enter(Stage::kInLine, member);
-  // Whole answers are of more use than many halves.
+  // A transfer in progress goes first, because partial responses are of little use.
   line_.insert(is_in_batch ? line_.begin() : line_.end(), IndexOf(member));
 }
 
@@ -138,7 +138,8 @@ void OpenQuery::On(const HostId& from, const Progress& progress) {
   Member* const member = Hear(from, progress.ref);
   if (member == nullptr) return;
   if (progress.stage == Progress::kOtherRun) return Finish(member, {Status::kRestarted});
-  // Any other was sent before what is known by now.
+  // Ignore a delayed progress message once the member is known to be running the query or
+  // responding.
   if (member->answer != nullptr || member->so_far == Status::kRunning) return;
   if (progress.stage == Progress::kReceiving) {
     member->wanted = progress.missing;
@@ -165,7 +166,7 @@ void OpenQuery::On(const HostId& from, const Reply& reply) {
   long_bytes_ += reply.head.bytes();
   member->answer =
       std::make_unique<LongAnswer>(LongAnswer{std::move(result), FragmentedPayload(reply.head)});
-  QueueForBatch(member, {.stamp = member->stamp});  // a batch of the query has done its work
+  QueueForBatch(member, {.stamp = member->stamp});  // ends any batch of query fragments
 }
 
 void OpenQuery::On(const HostId& from, const AnswerPiece& piece) {
@@ -194,7 +195,7 @@ void OpenQuery::End() {
 }
 
 size_t OpenQuery::bytes() const {
-  constexpr size_t kIndexBytes = 96;  // of a member in `due_` or `line_`, with spare capacity
+  constexpr size_t kIndexBytes = 96;  // per member in `due_` or `line_`, with spare capacity
   size_t bytes =
       sizeof *this + fragments_.bytes() + members_.size() * (sizeof(Member) + kIndexBytes);
   for (const Member& member : members_) {

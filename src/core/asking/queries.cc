@@ -19,7 +19,8 @@ absl::StatusOr<uint64_t> Queries::Begin(Query query) {
     return Error(errors::kBusy, "this agent has too many queries open",
                  "try again in a few seconds");
   }
-  // Numbers begin anew in another run, and fall back when a snapshot of the memory is resumed.
+  // The lane id includes the boot time and the epoch, because query numbers restart with the
+  // process, and go back when a memory snapshot is resumed.
   Digest lane;
   lane.Add(tools_.turn.identity.attributes.boot);
   lane.Add(tools_.turn.identity.epoch);

@@ -56,7 +56,7 @@ void Responder::On(const HostId& from, const Request& request) {
   Lane* const lane = Take(key, request);
   if (lane == nullptr) return mailer_.Send(from, Progress{request.ref, Progress::kBusy});
   ReportIfComplete(key, lane);
-  // Otherwise the answer is the first response: most come before the request is repeated.
+  // A complete request is not acknowledged, because most results are sent before it is repeated.
   if (lane->stage == Stage::kReceiving) Respond(from, request.ref, *lane);
 }
 

@@ -33,7 +33,7 @@ std::string Sources::OnUnknown(const Address& from, const wire::Packet& packet,
     TakeBy(challenges_, &Challenge::member, member->id());
     return waiting;
   }
-  // Probes and rumours count from any source.
+  // Probes and gossip are accepted from any source, so they need not be buffered.
   const bool needs_proof = !wire::IsProbe(packet.type) && packet.type != wire::PacketType::kGossip;
   if (needs_proof && open->waiting.empty()) {
     open->waiting_from = from;
@@ -42,8 +42,8 @@ std::string Sources::OnUnknown(const Address& from, const wire::Packet& packet,
   return "";
 }
 
-// A pull for the member's own record. Each version answers it with a datagram that repeats its
-// sequence.
+// The challenge is a pull for the member's own record, because every version responds to that with
+// a datagram that echoes the sequence number.
 Sources::Challenge& Sources::Ask(const MemberView& member) {
   const StreamId stream =
       streams_.Open(member.attributes().address, StreamRole::kDetour, kChallengeFor);
@@ -55,7 +55,7 @@ Sources::Challenge& Sources::Ask(const MemberView& member) {
   return challenges_.back();
 }
 
-// The record itself goes back over a stream, which would prove nothing.
+// The requested record is returned over TCP, which does not verify our UDP source address.
 void Sources::OnPull(const wire::Packet& pull) {
   const MemberView* asker = view_.FindOther(pull.sender);
   if (asker == nullptr || asker->is_nameless()) return;
@@ -64,8 +64,8 @@ void Sources::OnPull(const wire::Packet& pull) {
   turn_.out.SendDatagram(asker->attributes().address);
 }
 
-// A copy of the member's data folder has its key, but is another run. A joiner is told how it is
-// seen.
+// The boot time must match, because a copy of the member's data directory has the same key. A join
+// is skipped, because the response tells the joiner its observed address.
 void Sources::OnFrame(StreamId stream, const wire::StreamMessage& frame) {
   if (frame.type == wire::StreamType::kJoin || streams_.Find(stream)->proven != frame.sender)
     return;
@@ -86,7 +86,7 @@ void Sources::TryOtherWay(const HostId& member) {
     ways_.Erase(alias->advertised);
 }
 
-// A proof holds for one run at one address, until that run fails or leaves.
+// A verified source address is valid until the member restarts, changes address, fails or leaves.
 void Sources::OnChange(const Change& change) {
   if (aliases_.empty()) return;
   const MemberView& member = view_.table()[change.index];

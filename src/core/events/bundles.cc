@@ -9,7 +9,8 @@
 
 namespace muster::core::events {
 
-// The number of events; then of each its age when the last one was sent, and its content.
+// The format is the number of events, followed by each event's age (relative to the last event) and
+// content.
 UserEventRef Bundle(std::span<const UserEventRef> events) {
   const UserEvent& last = *events.back();
   auto bundle = std::make_shared<UserEvent>();

@@ -14,7 +14,8 @@ bool CatchUp::is_whole() const {
   if (!is_current() || !sync_.has_matched) return false;
   if (sync_.is_final || sync_.matched.size() + sync_.relayed.size() >= view_.others_up())
     return true;
-  // Relayed matches are no sample, because all hosts of one network segment have the same ones.
+  // Relayed matches do not count toward the sample, because all hosts of one network segment report
+  // the same ones.
   return view_.others_up() > kFewPeers && sync_.matched.size() >= kSample &&
          UnmatchedSponsor() == nullptr;
 }
@@ -72,16 +73,16 @@ void CatchUp::OnMatch(const HostId& peer) {
   if (member == nullptr || (turn_.now < turn_.proofs.counts_from && is_whole())) return;
   const Process process = {peer, member->attributes().boot};
   const bool is_audited = audit_ && audit_->peer == process;
-  if (!is_audited && HasMissingMarks()) return;  // that peer lacks the same
+  if (!is_audited && HasMissingMarks()) return;  // this peer lacks the same data as we do
   const bool is_peer_complete =
       (is_audited && audit_->is_peer_complete) || sync_.met_at == turn_.adopted_at;
   if (is_audited || sync_.is_final) audit_.reset();  // `peer` may have pointed into it
   evidence_at_ = turn_.now;
-  // That process no longer has these values itself, for example because it has archived them.
+  // Stop waiting for values that this peer no longer has, for example because it has archived them.
   std::erase_if(missing_, [&](const auto& each) { return each.second.holder == process; });
 
   if (!sync_.is_final && !sync_.met_at.is_never()) {
-    // An older agent cannot say whether it is complete.
+    // An older agent cannot report whether it has finished its initial synchronization.
     const bool is_older = member->level() < wire::Level::kSixth && member->is_up();
     if (is_peer_complete || (is_older && turn_.now >= sync_.met_at + kDiscoveryTime)) {
       Finish();
@@ -94,7 +95,7 @@ void CatchUp::OnMatch(const HostId& peer) {
   if (sync_.is_next_due || is_whole()) unanswered_ = 0;
 }
 
-// No new audit replaces one that is stuck. Otherwise other traffic would hide what never arrives.
+// An audit that still lacks data is not replaced, because the next one could hide the missing data.
 void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete,
                         const MatchReport& report) {
   if (HasMissingMarks() || !view_.Has(peer)) return;
@@ -108,7 +109,8 @@ void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete
                  DecodeMatches(view_.table(), peer, sync_.report_request, report)};
 }
 
-// A report counts only here. An equal digest also ends an audit, but may be older than the report.
+// Relayed matches are applied only here. An equal digest also ends an audit, but may predate the
+// peer's report.
 void CatchUp::FinishAudit() {
   const std::vector<HostId> relayed = std::exchange(audit_->relayed, {});
   OnMatch(audit_->peer.id);
@@ -157,7 +159,7 @@ bool CatchUp::Accepts(const HostId& peer) const {
 }
 
 ReportRequest CatchUp::RequestReport(const HostId& peer) {
-  // Level 1 drops a message with an unknown field.
+  // Agents up to 0.3.0 drop a message with an unknown field.
   if (!sync_.has_timed_out || is_whole() || view_.LevelOf(peer) == wire::Level::kFirst) return {};
   uint64_t first = UINT64_MAX;
   for (const MemberView& member : view_.table().all()) {
@@ -167,8 +169,8 @@ ReportRequest CatchUp::RequestReport(const HostId& peer) {
   return sync_.report_request = {.is_set = true, .first = first};
 }
 
-// After its initial synchronization, a member stands in for all others, as a complete one does. The
-// exceptions are the members whose values it still lacks.
+// Reports the members that we need not synchronize with. After the initial synchronization, that is
+// all of them, except those whose values we still lack.
 MatchReport CatchUp::ReportFor(const HostId& peer, const ReportRequest& request) const {
   if (!request.is_set || !is_current() || is_complete()) return {};
   return EncodeMatches(view_.table(), peer, request, [this](const HostId& id) {
@@ -180,7 +182,7 @@ MatchReport CatchUp::ReportFor(const HostId& peer, const ReportRequest& request)
 TimePoint CatchUp::ask_at() const {
   const Proofs& proofs = turn_.proofs;
   const bool is_due = !proofs.due_since.is_never();
-  // A member that is away or on probation needs no evidence, except to become whole.
+  // A member that is away or on probation sends requests only until its data is synchronized.
   const bool is_apart = turn_.mode == Turn::Mode::kAway || turn_.mode == Turn::Mode::kOnProbation;
   if (!is_due && (!is_apart || is_whole() || view_.others_up() == 0)) return TimePoint::Never();
   const Duration period = turn_.options.period;
@@ -189,7 +191,8 @@ TimePoint CatchUp::ask_at() const {
     return std::max(std::max(since, evidence_at_) + period * kPeriodsUntilAsk, asked_at_ + period);
   }
   if (is_current() && sync_.has_matched) {
-    // Users wait for the member list anyway. Until it is whole, many peers do not know this member.
+    // Retry slowly until the member list is synchronized: users wait for that anyway, and many
+    // peers do not know this member yet.
     if (!proofs.list.is_whole) return asked_at_ + period;
     if (sync_.is_next_due) return turn_.now;
     // Fast retries to dozens of peers would slow down a mass start.
@@ -215,11 +218,12 @@ const MemberView* CatchUp::TakeAsk() {
     if (unanswered_ % 2 == 0) peer = NextPeer(Among::kReachable);
     if (peer == nullptr && unanswered_ % 4 != 1) peer = NextPeer(Among::kUnmatched);
   }
-  // A peer that was matched earlier may have become complete.
+  // Fall back to any peer: one that we matched earlier may have finished synchronizing since.
   return peer != nullptr ? peer : NextPeer();
 }
 
-// In a large cluster, the sponsor comes last, so that a mass start does not fetch everything there.
+// In a large cluster, the peer that accepted our join comes last, so that many members that start
+// together do not all fetch from it.
 const MemberView* CatchUp::NextUnmatched() {
   const MemberView* const sponsor = UnmatchedSponsor();
   const bool is_its_turn =

@@ -16,7 +16,7 @@ void Confirmations::Count(const UserEvent& event) {
 }
 
 bool Confirmations::must_begin() const {
-  // A member that has just started may be about to meet others.
+  // A member that has just started may be about to join others.
   const bool may_be_joining = view_.others_up() == 0 && turn_.now < turn_.started + History::kYoung;
   return is_due_ && ask_at_.is_never() && left_.latest > goal_.latest && is_possible() &&
          !may_be_joining;
@@ -41,7 +41,7 @@ void Confirmations::Run() {
   } else if (turn_.now < ask_at_) {
     return;
   } else if (turn_.now >= goal_.sent_at + History::kYoung) {
-    return End();  // now the age of these events is enough
+    return End();  // events of this age can be evicted without confirmation
   } else if (asked_ == open_.size()) {
     std::erase_if(open_, [this](const Open& each) {
       const MemberView* const member = view_.Find(each.member);

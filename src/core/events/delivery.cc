@@ -27,7 +27,7 @@ bool Branches::TakeBranch(const Fork& fork, const Mark& branch) {
   const Mark* sender = marks_.FindSender(fork.sender_half);
   if (sender == nullptr || sender->latest.epoch < fork.epoch) return false;
   if (!mark_keeper_.PredatesThisMember(branch.subject, branch.sent_at)) {
-    // What we had last: on the branch, or else before the fork.
+    // The last event that we have: on the abandoned branch, or else before the fork.
     Sequence had = marks_.LatestOf(branch.subject);
     const UserEventRef bypass = history_.After(sender->subject, {fork.epoch, 0});
     if (bypass != nullptr && bypass->previous < branch.latest)
@@ -70,7 +70,7 @@ void Delivery::Take(const UserEventRef& event, const Source& source, bool is_of_
   const Sequence latest = LatestOf(sender);
   if (only_values_ || event->sequence <= latest || is_old ||
       parts_.mark_keeper.PredatesThisMember(sender, event->sent_at)) {
-    // Only its value counts, if it has one.
+    // The event is not delivered, but any retained value or patch in it is applied.
     parts_.values.TakeValueAlone(event);
     parts_.values.TakePatches(*event);
     if (event->sequence > latest && !is_old) {
@@ -88,7 +88,7 @@ bool Delivery::WantLacking(const Source& source, const std::vector<Mark>& marks)
   bool is_news = false;
   for (const Mark& mark : marks) {
     if (LatestOf(mark.subject) >= mark.latest) continue;
-    // Others will forget this sender soon.
+    // Other members will soon forget a sender that has been inactive for this long.
     const bool is_old = mark.sent_at < tools_.turn.now - kMemory;
     if (!mark.is_value && (only_values_ || is_old)) continue;
     const std::optional<Fork> fork = ForkOf(mark.subject);
@@ -114,8 +114,8 @@ void Delivery::OnNone(const Source& source, const None& none) {
   const std::optional<Sequence> lost = parts_.pulls.OnNone(source, none);
   if (!lost.has_value()) return;
   if (lost->is_set()) {
-    // The last refusal may name no time. With too early a time in our mark, other members would
-    // take the events for older than themselves, and skip them without a gap.
+    // The last refusal may have no time. If our mark had too early a time, other members would
+    // assume that the events predate their first start, and skip them without reporting a gap.
     const TimePoint sent_by = none.lost >= *lost ? none.since : tools_.turn.now;
     PassOver(EventReport::Kind::kGap, none.subject, *lost, sent_by);
   } else if (const UserEventRef later = parts_.history.After(none.subject, latest)) {
@@ -125,12 +125,12 @@ void Delivery::OnNone(const Source& source, const None& none) {
 
 void Delivery::Deliver(const UserEventRef& event) {
   if (event->previous.epoch != event->sequence.epoch) {
-    // It can bypass events of a lost run that wait here for an earlier one.
+    // If the sender was restored from a backup, this can skip buffered events. Keep their values.
     parts_.values.TakeHeldValues(event->sender, LatestOf(event->sender),
                                  {event->sequence.epoch, 0});
   }
   if (!event->is_readable()) {
-    // A later version sent it. Readers learn that they miss it, and others get it from here.
+    // We cannot decode this event from a newer version. Report a gap, but still relay it to peers.
     ++parts_.stats.lost;
     tools_.Report({.kind = EventReport::Kind::kGap,
                    .sender = event->sender,
@@ -160,12 +160,13 @@ void Delivery::PassOver(EventReport::Kind kind, const HostId& sender, const Sequ
   const Sequence latest = LatestOf(sender);
   EventReport report{.kind = kind, .sender = sender, .last = last, .sent_at = sent_at};
   if (kind == EventReport::Kind::kGap) {
-    // If we have had nothing of the sender, events of its earlier runs may be lost too.
+    // If we have no event from this sender, those of its earlier processes may be lost too.
     report.first = latest.is_set() ? latest.Next() : Sequence{1, 1};
     ++parts_.stats.lost;
   }
   tools_.Report(std::move(report));
-  // A lost run has sent higher numbers than this one, so the others take none of ours.
+  // We were restored from a backup. Peers have higher sequence numbers from before the restore, and
+  // reject our events.
   if (sender == tools_.turn.identity.id && parts_.outgoing.has_sent())
     parts_.branches.KeepBranch(sender, last.epoch);
   parts_.values.TakeHeldValues(sender, latest, last);

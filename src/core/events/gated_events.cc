@@ -73,7 +73,8 @@ bool GatedEvents::IsSilent() const {
       return member.is_up() && member.id() != tools_.turn.identity.id && !IsAdmitted(member.id());
     });
   }
-  // The first member that we meet may have moved to another cluster before us.
+  // Also wait for the complete member list, because our first peer may itself have just moved into
+  // another cluster.
   return has_stranger_ || (tools_.view.others_up() > 0 && !tools_.turn.proofs.list.is_whole);
 }
 

@@ -9,7 +9,7 @@
 namespace muster::core::events {
 namespace {
 
-// An eviction cannot be undone, so a record whose version is missing or from disk does not count.
+// Eviction cannot be undone, so a member does not count if its record is missing or only from disk.
 bool IsKnownToExpireRemovals(const MemberView& member) {
   return member.level() < wire::Level::kSixth && !member.has_left() && !member.is_nameless() &&
          !member.is_recalled();
@@ -44,7 +44,7 @@ void MarkKeeper::SetMark(const Mark& mark) {
 
 bool MarkKeeper::PredatesThisMember(const HostId& sender, TimePoint sent_at) const {
   if (sent_at >= begins_) return false;
-  // After the first event that we took, we take all.
+  // Once we have received an event from this sender, none of its later events is skipped.
   const Mark* mark = marks_.Find(sender);
   return mark == nullptr || mark->sent_at < begins_;
 }
@@ -79,7 +79,7 @@ bool MarkKeeper::Review(const HostId& subject) {
   const std::optional<HostId> id = value == nullptr ? std::nullopt : HostId::FromHex(value->key);
   if (!id) return false;
   const MemberView* const member = tools_.view.Find(*id);
-  // A live member must hear of a removal, so that it sends its value again.
+  // A removal is kept while its member is live, so that the member sees it and resends its value.
   const bool is_live =
       !is_on_ || *id == tools_.turn.identity.id || (member != nullptr && !member->is_tombstone());
   const bool is_useless = !is_live && (member == nullptr || value->is_removal());
@@ -112,7 +112,7 @@ void MarkKeeper::Run() {
   if (tools_.turn.now >= forget_at_) Forget();
 }
 
-// An hour later than others may tell us of these senders and removals (kMemory).
+// Expires senders and removals an hour after kMemory, by when peers no longer announce them.
 void MarkKeeper::Forget() {
   const TimePoint before = tools_.turn.now - kMemory - kForgetEvery;
   for (const HostId& sender : marks_.SilentSince(before)) {

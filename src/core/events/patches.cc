@@ -36,7 +36,7 @@ UserEventRef ApplyPatch(ApplyChange apply, const UserEvent& old, const UserEvent
       patch.version != old.version + 1) {
     return nullptr;
   }
-  // Two runs of a sender can give one version to different values. The hash tells them apart.
+  // After a restart, a sender can reuse a version for a different value. The hash detects that.
   std::string payload = apply(old.payload, patch.change);
   if (payload.empty() || payload.size() > UserEvent::kPayloadBytesMax ||
       PayloadHash(payload) != patch.hash) {

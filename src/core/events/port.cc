@@ -15,10 +15,10 @@ std::optional<bool> IsEpochBefore(uint64_t epoch, uint64_t boot) {
 
 Start StartForServices(const Options& options) {
   Start start;
-  // Nobody asks for old events. This is room for all members to send at once.
+  // No history is needed, only room for all members to send simultaneously.
   start.events_max = 8'192;
   start.bytes_max = size_t{4} * 1024 * 1024;
-  // Those that are gone keep their values for a while.
+  // Members that have failed or left keep their values for a while, so allow for extra keys.
   start.keys_max = static_cast<size_t>(options.Scaled(60'000));
   start.retained_bytes_max = static_cast<size_t>(options.Scaled(int64_t{64} * 1024 * 1024));
   start.words = {"members with services", "restart this agent with a higher --max-members"};

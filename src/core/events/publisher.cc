@@ -65,8 +65,8 @@ absl::Status Publisher::Validate(Draft* draft) const {
   if (draft->payload.empty()) {
     const UserEventRef old = parts_.retained.Find(Retained::SubjectOf(draft->name, draft->key));
     if (old != nullptr && !old->is_removal()) return absl::OkStatus();
-    // Across a partition, the key may have an earlier value, which this removal must override.
-    // It would also override a later value of an older agent, whose versions are counts.
+    // Across a partition, the key may have an earlier value, which this removal must override. It
+    // would also override a later value from an older agent, whose versions are counters.
     if (parts_.values.keeps_removals() && parts_.retained.has_spare_removals())
       return absl::OkStatus();
     draft->is_retained = draft->is_early;
@@ -87,7 +87,7 @@ SendResult Publisher::Send(Draft draft) {
   const bool is_confirming = !only_values_ && parts_.confirmations.is_possible();
   result.retry_after = parts_.outgoing.WaitFor(parts_.history.BytesOf(*draft_event),
                                                is_confirming && !parts_.confirmations.is_behind());
-  // A confirmation can come at any moment.
+  // Cap the delay, because a confirmation can free the quota at any moment.
   if (is_confirming) result.retry_after = std::min(result.retry_after, Outgoing::kWaitMax);
   if (draft.receipts > 0 && parts_.receipts.is_full()) result.retry_after = Outgoing::kWaitMax;
   if (result.retry_after > Duration()) {
@@ -154,7 +154,7 @@ void Publisher::Pump() {
 }
 
 TimePoint Publisher::next() const {
-  // Without room, a question waits for the end of another flight.
+  // While the send window is full, requests for receipts wait for another transmission to end.
   const TimePoint ask_at =
       parts_.spreader.HasRoom() ? parts_.receipts.ask_at() : TimePoint::Never();
   return std::min({ask_at, parts_.receipts.next(), parts_.confirmations.next()});

@@ -74,7 +74,7 @@ void Transfer::OnAsk(StreamId stream, const PageAsk& ask) {
   }
 }
 
-// It leaves out a value that fits no page. The next comparison finds that.
+// Skips a value that is too large for a page. The next comparison detects that it is missing.
 Page Transfer::PageAfter(uint64_t after) const {
   Page page{after};
   size_t room = Page::kBytesMax;

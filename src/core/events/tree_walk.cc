@@ -9,7 +9,8 @@ void TreeWalk::Begin(const HostId& peer, const Address& address, const ReportReq
   address_ = address;
   open_.assign(1, Prefix());
   SendAsk(report);
-  // Nothing is lost if this walk ends, and a host that hears nothing begins one in each period.
+  // The first request is not retried: no progress is lost, and a host without responses starts a
+  // new comparison in each probe period.
   tries_ = kTriesMax;
   late_at_ = turn_.now + Mailer::kPatienceMax;
 }

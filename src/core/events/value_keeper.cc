@@ -20,7 +20,7 @@ ValueKeeper::ValueKeeper(const GuestTools& tools, const Start& start, const Hist
 
 bool ValueKeeper::TakeValue(const UserEventRef& event) {
   if (!retained_.Merge(event, IsOld(*event))) return false;
-  // A removal that is evicted immediately gets its mark too, because an audit may wait for that.
+  // Set the mark even for a removal that is evicted immediately, because an audit may wait for it.
   mark_keeper_.SetMark({Retained::SubjectOf(*event), true, event->rank(), event->sent_at});
   if (event->is_removal()) mark_keeper_.EvictRemovals();
   return true;
@@ -42,7 +42,7 @@ void ValueKeeper::TakeHeldValues(const HostId& sender, const Sequence& after,
   }
 }
 
-// If no patch fits, the checks find that we lack a value, and we pull it whole.
+// If no patch applies, anti-entropy detects the missing value and fetches it in full.
 void ValueKeeper::TakePatches(const UserEvent& of_key) {
   if (apply_change_ == nullptr) return;
   const HostId subject = Retained::SubjectOf(of_key);
@@ -61,8 +61,8 @@ void ValueKeeper::TakePatches(const UserEvent& of_key) {
 std::shared_ptr<UserEvent> ValueKeeper::PatchFor(const UserEvent& value,
                                                  std::string_view change) const {
   if (apply_change_ == nullptr || change.empty() || !value.is_retained()) return nullptr;
-  // An older member would get the value late. And the last event of a member that is alone goes to
-  // the first members that it meets, who have no value to patch.
+  // Send the full value if a member is too old to apply patches, or if we are alone: our first
+  // peers will get this event without having the value to patch.
   if (tools_.view.table().level() < wire::Level::kThird || tools_.view.others_up() == 0)
     return nullptr;
   const UserEventRef old = retained_.Find(Retained::SubjectOf(value));

@@ -34,7 +34,8 @@ bool Freshness::OnDatagram(const Address& from, const wire::Packet& packet) {
   if (replays_ != Replays::kRefuse) return true;
   const MemberView* sender = view_.Find(packet.sender);
   if (sender == nullptr) return packet.for_run == own_run_;
-  // A host that has lost its last epoch learns it from the answers to its probes.
+  // Probes with an old epoch are accepted, because a host that has lost its epoch learns it from
+  // the responses.
   if (!wire::IsProbe(packet.type) && packet.epoch < sender->incarnation.epoch()) return false;
   if (packet.for_run != 0) return packet.for_run == own_run_;
   return sender->level() == wire::Level::kFirst && !sender->has_left();
@@ -44,13 +45,13 @@ void Freshness::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (replays_ == Replays::kIgnore || member.state != wire::State::kAlive) return;
   if (holders_.size() > 2 * view_.table().size()) holders_ = LookupMap<Address, HostId>();
-  // A large table finds the only member at an address quickly, and most are never contacted.
+  // A large table is indexed by address, so cache only the addresses that several members share.
   const Address& address = member.attributes().address;
   const bool is_large = view_.table().size() > MemberOrder<Address>::kUnsortedMax;
   if (!is_large || view_.table().AllAt(address).size() > 1) holders_[address] = member.id();
 }
 
-// A live member goes before one that had the address earlier.
+// Prefers a live member over a failed or left one with the same address.
 const MemberView* Freshness::MemberAt(const Address& address) {
   const HostId* holder = holders_.Find(address);
   const MemberView* found =
@@ -68,11 +69,12 @@ void Freshness::Label(const Address* to, wire::Packet* packet) {
   packet->for_run = packet->from_run = 0;
   const bool is_ping = packet->type == wire::PacketType::kPing;
   if (!is_ping) packet->target_prefix = 0;
-  // An ack is no larger than the ping of an older version.
+  // A ping without a process id is from an older version. Omit ours too, so that the ack is no
+  // larger than the ping.
   const bool is_direct_ack = packet->type == wire::PacketType::kAck && packet->target.is_zero();
   if (is_direct_ack && askers_run_ == 0) return;
   if (NamesItsRun(packet->type)) packet->from_run = own_run_;
-  packet->for_run = own_run_;  // fits no receiver, but takes its bytes
+  packet->for_run = own_run_;  // matches no receiver, but gives the packet its full size
   if (to == nullptr) return;
   if (*to == asker_ && askers_run_ != 0) {
     packet->for_run = askers_run_;
@@ -82,8 +84,8 @@ void Freshness::Label(const Address* to, wire::Packet* packet) {
       packet->target_prefix != 0 ? view_.Find({packet->target_prefix, 0}) : MemberAt(*to);
   if (receiver == nullptr) return;
   packet->for_run = RunOf(receiver->id(), receiver->attributes().boot);
-  // The host seals for this id; only a ping also carries it. Without an id, the host takes the last
-  // sender from that address, which may have been replaced since.
+  // The runtime encrypts for this id, but only a ping carries it on the wire. Without an id, the
+  // runtime uses the last sender from that address, which may have been replaced since.
   if (!is_ping) packet->target_prefix = receiver->id().hi;
 }
 

@@ -8,16 +8,18 @@
 namespace muster::core {
 namespace {
 
-// Remembered members that are dialled: those that were up, and at least so many of the others.
+// Of the members saved before a restart, dial at most kDialledUpMax that were up, and at least
+// kDialledGoneMin that had failed or left.
 constexpr size_t kDialledUpMax = 256;
 constexpr size_t kDialledGoneMin = 8;
-// Forgotten members that are still dialled: the first quarter, the last quarter, and those that ran
-// longest. So short-lived hosts do not push out the other side of a split.
+// How many failed members are still dialled after their removal from the table. The oldest quarter,
+// the newest quarter and those with the longest uptime are kept, so that short-lived hosts do not
+// displace the other side of a partition.
 constexpr ptrdiff_t kForgottenMax = 16;
-// No command names a forgotten member. So after this time, a restart ends the search for it.
+// No command can remove a forgotten member, so after this time it is no longer saved for a restart.
 constexpr Duration kForgottenKept = Duration::Seconds(7 * 24 * 3600);
 
-// A host that has left by itself may run again. One that was thrown out or replaced is not wanted.
+// A host that left voluntarily may return, so it is dialled. A removed or replaced one is not.
 std::vector<const wire::Update*> ChooseDialled(const std::vector<wire::Update>& former) {
   std::vector<const wire::Update*> dialled;
   std::vector<const wire::Update*> gone;
@@ -35,8 +37,8 @@ std::vector<const wire::Update*> ChooseDialled(const std::vector<wire::Update>& 
   return dialled;
 }
 
-// Only for comparing: the two clocks differ by the same for all members. A member whose start
-// is unknown ran shortest.
+// Returns the uptime plus a clock offset that is equal for all members, so use it only to compare.
+// A member with an unknown start time gets the lowest value.
 int64_t RunTimeOf(const MemberView& member) {
   const uint64_t boot = member.attributes().boot == 0 ? UINT64_MAX : member.attributes().boot;
   return member.since().micros() - static_cast<int64_t>(std::min(boot, UINT64_MAX / 4));
@@ -83,8 +85,8 @@ std::vector<Address> AddressBook::Forgotten() const {
   return addresses;
 }
 
-// A member behind a split has failed lately, and has run for longer than a short-lived host. Either
-// order is used half of the time.
+// A member behind a partition tends to have failed recently, and to have a long uptime. Each of
+// these two orders is used half of the time.
 const MemberView& AddressBook::FailedOfRank(size_t rank) const {
   const bool is_by_run_time = turn_.rng.Chance(1, 2);
   std::vector<std::pair<int64_t, uint32_t>> order;
@@ -136,7 +138,8 @@ bool AddressBook::IsReaped(const wire::Update& claim) const {
 
 std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) const {
   const wire::Update* known = LeaveOf(claim.id);
-  // A frozen host can still list a removed member as up. If that member does run, it refutes this.
+  // A peer that was frozen can still list a forgotten member as up. If that member is really
+  // running, it refutes the failure.
   for (const Entry& entry : forgotten_) {
     if (entry.claim.id == claim.id && claim.state < wire::State::kFailed && !view_.Has(claim.id)) {
       known = &entry.claim;
@@ -156,7 +159,8 @@ std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) con
 
 // ---- News ----
 
-// The table knows more now. But a tombstone without a name cannot be written to disk.
+// The member table now supersedes our entries, unless it has only a nameless tombstone, which
+// cannot be saved to disk.
 void AddressBook::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (member.is_nameless()) return;
@@ -171,7 +175,7 @@ void AddressBook::OnExpired(const MemberView& tombstone) {
   entry.claim.state = wire::State::kPruned;
   if (tombstone.is_nameless()) entry.claim.attributes = leaves_[tombstone.id()].claim.attributes;
   leaves_[tombstone.id()] = std::move(entry);
-  // The oldest go together, because it takes a walk to find them.
+  // Evict the oldest entries in batches, because finding them takes a sort.
   const auto max = static_cast<size_t>(turn_.options.tombstones_max);
   if (leaves_.size() <= max + max / 16) return;
   std::vector<std::pair<TimePoint, HostId>> by_age;

@@ -9,7 +9,7 @@
 namespace muster::core {
 namespace {
 
-// Agents before 0.3.0 do not say their version.
+// Agents before 0.3.0 do not report their version, so `theirs` can be empty.
 Error WithVersions(Error error, const Identity& self, const std::string& theirs = "") {
   const std::string ours(wire::VersionOf(self.attributes));
   const std::string versions = theirs == ours ? "both run muster " + ours
@@ -41,7 +41,7 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
       return {errors::kIdTaken, "this host id is already in use by " + both,
               "a data directory was copied: start with an empty --data-dir, and keep only the key "
               "file if the cluster has one"};
-    case wire::JoinVerdict::kFull:  // agents before 0.8.0 do not say their limit
+    case wire::JoinVerdict::kFull:  // agents before 0.8.0 do not report their limit
       return {errors::kClusterFull, "the cluster is full: it has reached --max-members of " + other,
               "restart all agents with a higher --max-members, or run 'muster leave' on a member "
               "that is up"};

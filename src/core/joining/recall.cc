@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kRecallLookEvery = Duration::Seconds(1);
 constexpr size_t kUptimeCandidatesMax = 16;
 
-// Agents of the first level remember nobody.
+// Agents up to 0.3.0 do not save their member list across a restart.
 bool HasMemory(const wire::Attributes& agent) { return wire::LevelOf(agent) > wire::Level::kFirst; }
 
 bool WasLive(const wire::Update& member) { return member.state < wire::State::kFailed; }
@@ -105,7 +105,8 @@ void Recall::Count(const wire::Update& member, int sign) {
   network_.SetAwaiting(missed_ > 0);
 }
 
-// The cluster ran on without us, so its list is newer than ours. But it may have missed a leave.
+// Stops waiting for the saved members, because the cluster kept running and its list is newer than
+// ours. Saved leaves are kept, because the cluster may have missed them.
 void Recall::ForgetAwaited() {
   for (const auto& [id, member] : std::exchange(former_, {})) Count(member, -1);
 }
@@ -142,7 +143,7 @@ void Recall::OnUptime(const HostId& id, uint64_t running_ms) {
   if (running_ms == 0 || running_ms > static_cast<uint64_t>(needed.millis())) ForgetAwaited();
 }
 
-// A member that we remember has forgotten us.
+// If a peer that saves its member list no longer knows us, the cluster kept running without us.
 void Recall::OnWelcome(const wire::StreamMessage& answer) {
   const auto peer = remembered_.find(answer.sender);
   if (answer.epoch_known != 0 || peer == remembered_.end() || !peer->second) return;
@@ -153,7 +154,7 @@ void Recall::OnWelcome(const wire::StreamMessage& answer) {
 void Recall::OnRefusal(const Address& address) {
   const HostId id = book_.IdAt(address);
   const MemberView* member = view_.Find(id);
-  // The old address of a member says nothing of its agent.
+  // A refusal at a member's previous address does not show whether its agent is running.
   if (id.is_zero() || (member != nullptr && member->attributes().address != address)) return;
   network_.OnRefusal(id, address);
   const auto found = former_.find(id);
@@ -165,7 +166,7 @@ void Recall::OnRefusal(const Address& address) {
 
 // ---- Claims ----
 
-// The claim is of an earlier epoch, so it loses against all that anybody knows of the member.
+// The update uses the previous epoch, so that any other information about the member overrides it.
 void Recall::State(const wire::Update& member, wire::State state, wire::Reason reason) {
   wire::Update claim;
   claim.id = member.id;
@@ -184,7 +185,7 @@ void Recall::State(const wire::Update& member, wire::State state, wire::Reason r
     forgotten.since_us = (turn_.now - Duration::Seconds(claim.age_s)).micros();
     book_.OnExpired(forgotten);
   }
-  // The table did not take it.
+  // If the table accepted the update, OnChange() has already removed the entry.
   if (const auto rest = former_.extract(claim.id)) Count(rest.mapped(), -1);
 }
 

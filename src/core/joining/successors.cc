@@ -13,28 +13,28 @@
 namespace muster::core {
 namespace {
 
-// A member that has just failed may still refute that.
+// Changes are examined after this delay, so that a member that has just failed can refute that.
 constexpr Duration kGatherSuccessors = Duration::Seconds(1);
 constexpr size_t kLookedAtOnce = 1024;
 
 // Whether `heir` takes the place of a failed member whose name or address it has.
 bool Replaces(const MemberView& heir, const MemberView& failed, bool has_its_address) {
-  // A suspect may be the former host itself. The end of the suspicion brings another look.
+  // A suspect may be the former host itself. It is examined again when the suspicion ends.
   if (heir.state == wire::State::kSuspect || heir.outdated != 0) return false;
   const bool began_later = heir.attributes().boot > failed.attributes().boot;
   const bool changed_later = heir.since() > failed.since();
-  // The successor may be gone again. Then it could be the former host itself, so both must hold.
+  // A successor that is down too could itself be the former host, so both conditions must hold.
   if (heir.is_tombstone()) return began_later && changed_later;
   if (heir.state == wire::State::kAlive && has_its_address) return true;
-  // Two namesakes can have lived side by side. If the network splits, at most one replaces the
-  // other.
+  // Two members with the same name can have run simultaneously. After a partition, at most one
+  // replaces the other.
   return began_later || changed_later;
 }
 
 }  // namespace
 
-// The table does not show whether a host was new when it got its address. The host itself knows,
-// and so does a member that saw it arrive after `former`.
+// Returns whether `heir` was new to the cluster when it got its address, which the table does not
+// show. Only the host itself knows that, and members that saw it join after `former`.
 bool Successors::IsNewTo(const MemberView& former, uint32_t heir) const {
   if (heir == 0) return is_new_host_;
   return unknown_.contains(view_.table()[heir].id()) && !unknown_.contains(former.id());
@@ -58,7 +58,7 @@ void Successors::AddReplaced(uint32_t index, std::set<uint32_t>* replaced) const
   }
 }
 
-// The rule holds for a state of the table. Any change can complete that state, in any order.
+// Queues every kind of change, because a failure and its successor can become known in any order.
 void Successors::OnChange(const Change& change, bool was_unknown) {
   if (view_.table().count(wire::State::kFailed) == 0 || change.to == wire::State::kSuspect) return;
   changed_.push_back(view_.table()[change.index].id());
@@ -79,7 +79,7 @@ void Successors::Run() {
     unknown_.clear();
   }
   look_at_ = changed_.empty() ? TimePoint::Never() : turn_.now + Duration::Millis(1);
-  std::vector<wire::Update> claims;  // a claim can move members
+  std::vector<wire::Update> claims;  // applied afterwards, because they can change table indexes
   claims.reserve(replaced.size());
   for (const uint32_t index : replaced) {
     claims.push_back(

@@ -102,7 +102,7 @@ void MemberOrder<Key>::Insert(size_t position, const std::vector<MemberView>& me
     return;
   }
   if (!is_sorted() || members[position].is_nameless()) return;
-  // Grow with the table, not to double the size.
+  // Grow to the table's capacity, instead of doubling.
   if (positions_.size() == positions_.capacity()) positions_.reserve(members.capacity());
   positions_.insert(PlaceOf(position, members), static_cast<uint32_t>(position));
 }

@@ -6,17 +6,17 @@
 namespace muster::core {
 namespace {
 
-// Until the link is good. Then one ping a period is enough.
+// The ping rate until the link has passed its test. After that, one ping per period is enough.
 constexpr int64_t kPingsPerPeriod = 5;
 
 }  // namespace
 
-// The host must know that it is sick before the others bar it, also with a short tolerance.
+// Even with a short tolerance, the host must detect its instability before it is put on probation.
 Duration BestLink::period() const {
   return std::min(turn_.options.period, turn_.options.tolerance / 4);
 }
 
-// Time for two rows of pings, so one lost packet does not make the host sick.
+// Long enough for two link tests, so that one lost packet does not mark this host as unstable.
 Duration BestLink::patience() const { return period() * 3; }
 
 bool BestLink::IsSick() const {
@@ -27,7 +27,7 @@ bool BestLink::IsRelapse(TimePoint began) const {
   return has_had_spell_ && (good_since_.is_never() || began - good_since_ < kRelapseWithin);
 }
 
-// A probation needs a proven link. With no member up, no other probe would notice a new outage.
+// Probation ends only with a tested link. With no member up, no other probe detects a new outage.
 bool BestLink::NeedsLinkTest() const {
   return good_since_.is_never() || turn_.now < doubt_until_ ||
          (turn_.mode == Turn::Mode::kOnProbation && view_.others_up() == 0);
@@ -81,8 +81,8 @@ void BestLink::EndPingSeries() {
 
 void BestLink::OnOutage(TimePoint began, bool is_stall) {
   if (std::exchange(is_out_, true)) return;
-  // Its links were good for a moment, or they all lose packets. No other end is to blame for that,
-  // or for a stall.
+  // The host is unstable if it has had no good link since the last outage, and either it stalled or
+  // several peers responded in between. No single peer can cause either.
   is_sick_ |= good_since_.is_never() && (is_stall || have_several_answered_);
   if (!good_since_.is_never() && !NeedsLinkTest()) ResetLossCounts();
   if (is_testing()) EndPingSeries();
@@ -90,7 +90,7 @@ void BestLink::OnOutage(TimePoint began, bool is_stall) {
 }
 
 void BestLink::BeginFaultEpisode(TimePoint began) {
-  // A single lossy member can answer a row by luck. Then the last spell has not ended.
+  // A link to one lossy peer can pass a test by chance, which does not end the previous outage.
   if (!good_since_.is_never() && (have_several_answered_ || began - good_since_ >= patience()))
     is_sick_ = IsRelapse(began);
   is_sick_ |= changes_of_peer_ == kBrokenRows;

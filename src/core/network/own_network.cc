@@ -39,7 +39,7 @@ bool OwnNetwork::HasWorkedSince(TimePoint since) const {
 
 bool OwnNetwork::IsVoid(const Flight& flight) const {
   if (Without(Mechanism::kVoidProbes)) return false;
-  // A vote is one of many. For that, any message since the ping shows that we are not cut off.
+  // A vote is only one of many, so any message since the ping is enough to rule out isolation.
   const bool has_heard_nothing =
       flight.kind == ProbeKind::kVote
           ? hearing_.last_heard() <= flight.sent && !flight.stream_refused
@@ -60,7 +60,7 @@ bool OwnNetwork::OnFrame(const HostId& sender) {
   return hearing_.OnMessage(sender);
 }
 
-// Our probes may all have gone to dead members. This one runs, whatever its state is.
+// Our probes may all have gone to dead members, so probe `heard`, which has just sent a message.
 void OwnNetwork::AskIfUnanswered(const HostId& heard) {
   if (hearing_.no_echo_since() <= turn_.now - best_.patience() / 3) AskForEcho(heard);
 }
@@ -80,7 +80,8 @@ void OwnNetwork::OnProbe(const MemberView& target, Flight* flight) {
 }
 
 void OwnNetwork::OnEcho(const HostId& peer, bool is_over_tcp) {
-  // Our probes count again. Nobody answered, so many may be dead, and this chance may be short.
+  // This is the first response after an outage. Many members may be dead and the connectivity may
+  // be brief, so probe some now.
   if (best_.is_out() && void_at_answers_ == answers_) links_.LookAround();
   ++answers_;
   if (view_.FindOther(peer) == nullptr) return;
@@ -139,13 +140,13 @@ TimePoint OwnNetwork::next() const {
                    best_.next(), links_.next()});
 }
 
-// Nobody was heard for a while. If some member answers on any path, this node is not cut off.
+// Probes members after a period without messages. A response on any path rules out isolation.
 void OwnNetwork::AskWhetherCutOff() {
   if (hearing_.call_at() <= turn_.now) {
     probes_.Ask(hearing_.TakeCall(), ProbeKind::kOwnPath, ProbePaths::kAllAtOnce);
   }
   if (turn_.now < hearing_.ask_at()) return;
-  // A short silence is often chance, so the first question is a single ping.
+  // A short gap in traffic is often chance, so the first attempt is a single ping.
   const bool is_last = hearing_.TakeQuestion();
   for (const MemberView* member : view_.Draw(is_last ? Links::kAskedAtOnce : 1, HostId())) {
     probes_.Ask(*member, ProbeKind::kOwnPath,

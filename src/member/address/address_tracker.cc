@@ -15,7 +15,7 @@
 namespace muster::member {
 namespace {
 
-// An old address goes, a new one comes, and routes follow. That takes at most this long.
+// How long to wait for a network change to finish: the old address, the new one, and the routes.
 constexpr Duration kAddressSettles = Duration::Seconds(1);
 constexpr size_t kRoutesAskedMax = 16;
 
@@ -69,7 +69,7 @@ void AddressTracker::Start(runtime::Driver* driver) {
     peers_.resize(std::min(peers_.size(), kRoutesAskedMax));
     Look();
   };
-  // A failed join must not leave the host at an address that it took for that peer.
+  // After a failed join, reconsider any address that was chosen to reach that peer.
   const auto in_vain = [this](const Address& peer) {
     const auto dialled = std::ranges::find(peers_, peer);
     if (driver_ == nullptr || home_.is_set() || peer.is_v4() || dialled == peers_.end()) return;
@@ -86,8 +86,8 @@ void AddressTracker::OnEvent(const core::Event& event) {
       event.type != core::EventType::kMemberReturned)
     return;
   if (event.member == driver_->node().id()) return;
-  // The first member has dialled this host. An address that never accepted it, such as a mistyped
-  // one, says nothing about the network of the cluster, unless the `join` setting names it.
+  // The first peer connected to us. Addresses that never accepted our join may be mistyped, so they
+  // must not influence the choice of our address, unless they are in the `join` setting.
   if (former_.empty() && !driver_->was_accepted()) {
     std::erase_if(peers_, [this](const Address& peer) { return !driver_->IsSeed(peer); });
     leads_to_peer_ = false;
@@ -113,7 +113,7 @@ void AddressTracker::Look() {
   }
   const bool has_address = runtime::HostHas(advertised());
   has_had_address_ = has_had_address_ || has_address;
-  // The first member may come from a network that cannot answer the address chosen so far.
+  // Fix the source address only once it is final, because the first peer may be unable to reach it.
   const bool is_final = home_.is_set() || !rule_ || !rule_->interface.empty();
   driver_->SetSource(has_address && is_final ? advertised() : Address());
   UpdateAddressFault(has_had_address_ && !has_address);
@@ -131,13 +131,13 @@ bool AddressTracker::PeersUseOtherIpVersion() const {
          std::ranges::count(members, advertised().is_v4(), &Address::is_v4) == 0;
 }
 
-// Whether the advertised IPv6 address only stands in for a better one.
+// Returns whether the advertised IPv6 address should be replaced when a better one is available.
 bool AddressTracker::IsFallbackAddress(const HostFacts& host) const {
   const InterfaceAddress* const own = FindOwn(host, advertised());
   return (own != nullptr && own->is_passing()) || PeersUseOtherIpVersion();
 }
 
-// A host leaves IPv4 only for an IPv6 peer, and only until it has met a member.
+// A host switches from IPv4 to IPv6 only for an IPv6 peer, and only before it first joins a member.
 AddressRule AddressTracker::RuleNow(const std::vector<Address>& members) const {
   using enum AddressRule::Versions;
   if (rule_->versions != kByPeers) return *rule_;
@@ -155,9 +155,9 @@ void AddressTracker::ChooseAgain() {
   const HostFacts host = ReadHostFacts();
   const std::vector<Address> members = MemberAddresses();
   const InterfaceAddress* const own = FindOwn(host, advertised());
-  // The bridge was all that the host had, so it binds to no IP version.
+  // A container bridge address was only a last resort, so it does not fix the IP version.
   const bool is_on_bridge = own != nullptr && own->is_on_container_bridge() && !home_.is_set();
-  // Members that have left may only be rebooting. If there are no others, they show the network.
+  // If no other members are known, use the routes to those that left, which may only be rebooting.
   const auto choice = ChooseAddress(
       host, is_on_bridge ? *rule_ : RuleNow(members), peers_,
       members.empty() ? AddressesOf(driver_->node().members(), /*have_left=*/true) : members);

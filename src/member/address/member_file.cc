@@ -17,7 +17,7 @@ namespace muster::member {
 namespace {
 
 constexpr const char* kMemberFileName = "/members.jsonl";
-// Without a first member on disk, an agent that crashes cannot find its cluster.
+// The first peer is saved quickly: an agent that crashes before that cannot find its cluster.
 constexpr uint64_t kFirstMemberSavedMs = 20;
 constexpr size_t kPeersChosenAmong = 1024;
 constexpr int64_t kMicrosPerSecond = 1'000'000;
@@ -25,7 +25,7 @@ constexpr int64_t kMicrosPerSecond = 1'000'000;
 // The fields have the meaning of those in api::MemberAnswer.
 struct SavedMember {
   std::string name, id, address, status, incarnation;
-  model::IfSet<std::string> since;  // of a member that failed or left
+  model::IfSet<std::string> since;  // set for a member that failed or left
   model::StringMap tags;
   std::string reason;
   bool unconfirmed = false;
@@ -34,7 +34,7 @@ struct SavedMember {
                      agent)
 };
 
-// A member in a state of a later version is still a member.
+// An unknown state, written by a newer version, is read as alive so that the member is not lost.
 wire::State StateNamed(const std::string& name) {
   for (int i = 0; i < wire::kStateCount; ++i) {
     if (name == wire::StateName(static_cast<wire::State>(i))) return static_cast<wire::State>(i);
@@ -51,7 +51,7 @@ wire::Reason ReasonNamed(const std::string& text, bool is_unconfirmed) {
   return wire::Reason::kNone;
 }
 
-// Live members first. Those that were thrown out or replaced must not be dialled.
+// Returns the addresses to dial, live members first. Removed and replaced members are omitted.
 std::vector<Address> PeersOf(const std::vector<wire::Update>& members) {
   std::vector<Address> peers;
   for (int state = 0; state < wire::kStateCount; ++state) {

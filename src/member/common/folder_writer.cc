@@ -80,7 +80,7 @@ bool FolderWriter::AwaitJob(std::function<void()> work) {
 void FolderWriter::Save(File file, Done done) {
   savers_.push_back(
       std::make_shared<Saver>(Saver{file, late_saves_.now_ms() + kSaveMs, std::move(done)}));
-  // A file that is being written takes its next batch only in the second round.
+  // Two rounds, because a file that is being written starts its next batch only after that write.
   Hurry(savers_.back(), 2);
   if (savers_.size() == 1) EndLateSaves();
 }
@@ -132,11 +132,11 @@ void FolderWriter::Flush(std::function<void(bool clean)> flushed, uint64_t patie
   patience_ms_ = patience_ms;
   flushed_ = std::move(flushed);
   ++flushes_;
-  // A file that is being written takes its next batch only in the second round.
+  // Two rounds, for the same reason as in Save().
   HurryAll(2);
 }
 
-// Round 0 only waits: the end of a write can add a job, which closes its file.
+// Round 0 only waits, because a finished write can queue one more job to close its file.
 void FolderWriter::HurryAll(int rounds) {
   for (const std::function<void()>& hurry : hurry_) {
     if (hurry && rounds > 0) hurry();
@@ -146,7 +146,7 @@ void FolderWriter::HurryAll(int rounds) {
 
 void FolderWriter::FinishRound(int rounds) {
   WaitForDisk();
-  // An empty job ends behind all others.
+  // The empty job is a barrier: it completes after all jobs that are already queued.
   worker_.Push([] {},
                [this, rounds, flush = flushes_] {
                  if (!flushed_ || flush != flushes_) return;
@@ -211,7 +211,7 @@ void KeptFile::Write(FolderWriter::Done done) {
     Plan();
     if (done) done(written);
   });
-  // The snapshot of a long list is one piece of it, and asks for the next with Save(0).
+  // A long list is written in pieces, and each snapshot requests the next piece with Save(0).
   folder_.SetUnfinished(file_, due_ms_ <= timer_.now_ms());
 }
 

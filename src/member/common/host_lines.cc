@@ -38,7 +38,7 @@ absl::Status AppendDurably(const std::string& path, std::string_view text) {
 
 }  // namespace
 
-// The side of the thread. After an error, it writes nothing until a whole version begins.
+// The state of the worker thread. After an error, it writes nothing until a full rewrite begins.
 class HostLines::Disk {
  public:
   struct Piece {
@@ -62,7 +62,7 @@ class HostLines::Disk {
     return outcome_;
   }
 
-  bool TakeFailure() { return has_failed_.exchange(false); }  // on the loop
+  bool TakeFailure() { return has_failed_.exchange(false); }  // called on the event loop
 
  private:
   absl::Status WriteList(const Piece& piece, const std::string& text) {
@@ -117,8 +117,8 @@ void HostLines::RequestFullRewrite() {
 FolderWriter::Job HostLines::NextJob() {
   if (disk_->TakeFailure()) {
     RequestFullRewrite();
-    // This version ends with the error. If the next one began here, a caller that takes all jobs
-    // at once would never finish on a disk that keeps failing.
+    // End the current pass with the error. If the next pass began here, a caller that takes all
+    // jobs at once would never finish on a disk that keeps failing.
     if (has_more()) {
       next_ = hosts_.size();
       return [disk = disk_] { return disk->Write({}); };
@@ -202,7 +202,7 @@ absl::StatusOr<SavedLines> ReadHostLines(const std::string& path,
   Digest digest;
   for (const std::string& line : list.lines) digest.Add(line);
   if (changes.lines.front() != BaseLine(digest)) return list;
-  // A crash can leave a change without its end.
+  // Ignore a change without its "end" line, which a crash can leave behind.
   std::map<HostId, std::vector<std::string>> latest;
   auto head = changes.lines.begin();
   for (auto line = head; line != changes.lines.end(); ++line) {

@@ -13,10 +13,10 @@ store::Descriptor OpenLockFile(const std::string& data_directory) {
   return store::Descriptor(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
 }
 
-// The length of a watcher's record lock, if no process in the container waits for the watcher.
+// A watcher locks a range of this length to signal that it has no parent process in the container.
 constexpr off_t kWithoutWrapper = 1;
 
-// The record lock of a watcher. Its type is F_RDLCK only if there is one.
+// Returns a watcher's record lock. Its type is F_RDLCK only if a watcher exists.
 struct flock FindWatcher(const std::string& data_directory) {
   const store::Descriptor file = OpenLockFile(data_directory);
   struct flock mark {};

@@ -37,7 +37,7 @@ std::string NameRule(size_t bytes_max, const char* marks) {
                       marks);
 }
 
-// False only if no text of 1 to `bytes_max` valid bytes matches.
+// Returns false only if the glob cannot match any text of 1 to `bytes_max` valid bytes.
 bool CanMatch(std::string_view glob, bool (*is_valid)(char), size_t bytes_max) {
   size_t bytes = 0;
   for (size_t i = 0; i < glob.size(); ++i) {

@@ -18,7 +18,7 @@
 namespace muster::member {
 namespace {
 
-// One stream. What it sends is small enough for the buffer of a new socket.
+// The handshake with one peer. Its output fits a new socket's buffer, so writes are never partial.
 class KeyHandshake {
  public:
   KeyHandshake(const seal::Credentials& credentials, const Address& bind, const Address& peer)
@@ -35,7 +35,7 @@ class KeyHandshake {
     return {is_over_ ? -1 : socket_.get(), is_connected_ ? short{POLLIN} : short{POLLOUT}, 0};
   }
 
-  // The socket is ready, or has failed. The peer closes it when it has read our end.
+  // Call this when the socket is ready or has failed. The peer closes it after reading our EOF.
   void Advance() {
     if (is_connected_) Read();
     is_connected_ = true;

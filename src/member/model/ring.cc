@@ -8,7 +8,7 @@
 namespace muster::model {
 namespace {
 
-// FNV-1a alone spreads similar names badly.
+// The result is mixed, because FNV-1a alone distributes similar names poorly.
 uint64_t RingHash(std::string_view text) {
   uint64_t hash = 0xcbf29ce484222325;
   for (const char c : text) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;

@@ -13,7 +13,7 @@
 namespace muster::member {
 namespace {
 
-// Empty unless the text begins with "origin", and has at least so many words.
+// Returns the words of `text`, or none unless it has at least `count` and begins with "origin".
 std::vector<std::string> WordsOfOrigin(std::string_view text, size_t count) {
   std::vector<std::string> words = absl::StrSplit(ToAbsl(text), ' ');
   if (words.size() < count || words[0] != "origin") words.clear();
@@ -25,7 +25,7 @@ std::optional<int> DigitUpTo(const std::string& word, int max) {
   return word[0] - '0';
 }
 
-// "-" is the empty name.
+// Encodes a name in hex, or as "-" if it is empty.
 std::string NameText(const std::string& name) {
   return name.empty() ? "-" : absl::BytesToHexString(name);
 }

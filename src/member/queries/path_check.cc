@@ -10,14 +10,14 @@ namespace {
 using core::PingPath;
 
 constexpr int kPings = 3;
-// So that one short burst of loss does not hit all pings over UDP.
+// UDP pings are spaced, so that one short burst of loss does not drop them all.
 constexpr Duration kUdpSpacing = Duration::Millis(200);
-// Linux repeats a lost SYN after 1 s. The handshake, the greeting and the ping take one round trip
-// each.
+// Linux retransmits a lost SYN after 1 s. The TCP handshake, the hello and the ping take one round
+// trip each.
 constexpr Duration kTcpPatience = Duration::Millis(1500);
 constexpr int64_t kTcpRoundTrips = 3;
 
-// Owned by the pings and timers that are under way.
+// Kept alive by the callbacks of its outstanding pings and timers.
 class PathCheck : public std::enable_shared_from_this<PathCheck> {
  public:
   PathCheck(PathCheckTools tools, const HostId& id, std::function<void(const PathsFound&)> done)
@@ -52,8 +52,8 @@ class PathCheck : public std::enable_shared_from_this<PathCheck> {
     Path& other = is_tcp ? udp_ : tcp_;
     if (is_answered || ++path.failures == kPings) Decide(path, is_answered);
     if (!is_answered || other.works.has_value()) return;
-    // This response bounds the round trip, so the other path need not wait for the slowest link.
-    // One over TCP has already taken longer than a ping over UDP needs.
+    // This response bounds the round-trip time, so the other path can use a shorter timeout. A TCP
+    // response has already taken longer than a UDP ping needs.
     tools_.after(is_tcp ? kUdpSpacing * kPings : kTcpPatience + rtt * kTcpRoundTrips,
                  [self = shared_from_this(), &other] { self->Decide(other, false); });
   }

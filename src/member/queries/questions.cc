@@ -22,7 +22,7 @@ void Questions::Ask(const Send& send, Done done) {
   }
 }
 
-// A report can come within Ask(), before its round is known. So it is handled later.
+// Handling is deferred, because a report can arrive during Ask(), before its round is stored.
 void Questions::OnReport(const core::AskReport& report) {
   Post([this, report, at = runtime::MonotonicNow(), unix_us = runtime::UnixMicrosNow()] {
     Round* const round = rounds_.Find(report.number);

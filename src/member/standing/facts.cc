@@ -43,7 +43,7 @@ std::string OneFailure(const core::Node& node) {
 
 }  // namespace
 
-// It is longer than a silent member takes to fail.
+// Longer than it takes to declare an unresponsive member failed.
 Duration Facts::patience() const { return std::max(kPatienceMin, tolerance * 15 / 4); }
 
 bool Facts::IsOverdue(TimePoint evidence) const {
@@ -58,7 +58,8 @@ Facts FactsOf(const core::Node& node, TimePoint now) {
   facts.tolerance = node.options().tolerance;
   facts.address = self.attributes().address;
   facts.own = node.own_state();
-  // Hosts that start together can agree with each other before users see all the others.
+  // Hosts that start together can synchronize before all members are shown to users, so the list is
+  // not complete while changes are held back.
   if (facts.uptime() < facts.tolerance && node.showing().held_changes > 0)
     facts.own.proofs.list.is_whole = false;
   facts.is_away = self.state == wire::State::kAway;
@@ -66,7 +67,7 @@ Facts FactsOf(const core::Node& node, TimePoint now) {
   facts.up = node.shown_count(wire::State::kAlive) + node.shown_count(wire::State::kSuspect);
   facts.has_company = node.members().up_count() > (self.is_up() ? 1u : 0u);
   facts.silence = node.doubt();
-  // It has not joined until users see the members that it has found.
+  // The join counts as finished only once the discovered members are shown to users.
   facts.join = node.showing().is_arriving ? core::JoinState::kJoining : node.join_state();
   return facts;
 }

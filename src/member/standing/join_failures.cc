@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kFailuresMax = 1024;
 
-// The addresses of the members of the last run that had not left.
+// Returns the addresses of failed members, and of those still awaited since our restart.
 std::vector<Address> ExpectedPeers(const core::Node& node) {
   std::vector<Address> peers;
   for (const wire::Update* member : node.awaited().members) {
@@ -34,8 +34,9 @@ bool IsExpected(const Address& address, bool is_seed, const Facts& facts, const 
          (is_seed && (!facts.was_member || !expected.empty()));
 }
 
-// Hosts with the same outdated key can find each other. A member that has joined a cluster which
-// ran on without it awaits nobody, so one such host does not alarm all others.
+// Returns a key mismatch with a peer that is awaited since our restart. Being joined is not enough,
+// because hosts with the same outdated key can join each other. A member of a cluster that kept
+// running awaits no peers, so one such host does not raise an alarm on the others.
 Error RefusalOfAwaitedPeer(const std::map<Address, Error>& failures, const core::Node& node) {
   if (failures.empty()) return {};
   for (const wire::Update* member : node.awaited().members) {
@@ -90,7 +91,7 @@ void JoinFailures::AddTo(Facts* facts, const core::Node& node,
   for (const auto& [address, error] : failures_) {
     if (!IsKeyMismatch(error) || !IsExpected(address, is_seed(address), *facts, node)) continue;
     facts->key_refusal = error;
-    // A host that has a key is the stronger evidence.
+    // Prefer a peer with a different key over one without encryption, as the stronger evidence.
     if (!error.Is(errors::kPeerNotSealed)) return;
   }
 }

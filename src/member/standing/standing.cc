@@ -64,7 +64,7 @@ Finding NotReached(const Facts& facts) {
 }
 
 Finding Isolation(const Facts& facts) {
-  // A peer has responded, and has found that it cannot reach this member.
+  // A peer responded, but reported that it cannot connect to this member.
   if (facts.own.refused_as.is_set()) {
     const Finding cause = NotReached(facts);
     return {Rank::kPartitioned, kJoinedClaim, "isolated", cause.text, cause.remedy};
@@ -98,7 +98,7 @@ Rank RankOf(Obstacle obstacle, const Facts& facts) {
              : Rank::kKey;
 }
 
-// Why it has no place in its cluster.
+// Returns why this member is separated from its cluster, if it is.
 std::optional<Finding> FindSeparation(const Facts& facts, State state) {
   const Obstacle obstacle = ObstacleOf(facts);
   if (facts.own.is_isolated && (facts.has_met() || obstacle == Obstacle::kNone)) {
@@ -139,7 +139,7 @@ std::optional<Finding> FindCause(const Facts& facts, State state) {
     return Finding{Rank::kOwnAddress, kJoinedClaim, "cannot join", taken.Summary(), taken.remedy};
   }
   std::optional<Finding> cause = FindSeparation(facts, state);
-  // The join error has a setting if the member's own addresses account for it.
+  // The join error names a setting if this member's own addresses explain the failure.
   if (cause && cause->concerns_lists && cause->rank > Rank::kKey &&
       !facts.join_error.setting.empty()) {
     cause->remedy = facts.join_error.remedy;
@@ -163,7 +163,7 @@ std::optional<Finding> FindCause(const Facts& facts, State state) {
   return cause;
 }
 
-// What other members have found out about this one.
+// Adds the problems that peers have detected with this member.
 void AddReports(const Facts& facts, const Details& details, std::vector<Finding>* findings) {
   if (facts.own.is_on_probation) {
     findings->push_back(
@@ -223,7 +223,7 @@ std::string RemarkOnOthers(const Facts& facts, const Details& details) {
                         " (normal if all hosts share one config file)");
   }
   std::string remark = absl::StrCat(facts.self, " is the only live member");
-  // A host with another key is not expected here, and has a note of its own.
+  // Omit a key mismatch: that host is not an expected peer, and is reported in a separate note.
   const std::string error = IsKeyMismatch(facts.join_error) ? "" : facts.join_error.Line();
   for (const std::string& more : {details.failure, error}) {
     if (!more.empty()) absl::StrAppend(&remark, "; ", more);

@@ -34,7 +34,8 @@ bool MayRecordsBeAlive(const Facts& facts) {
 
 Obstacle ObstacleOfRecords(const Facts& facts) {
   const Sightings& rows = facts.rows;
-  // The larger group is the cluster. Otherwise one host with a wrong key would alarm all others.
+  // The larger group counts as the cluster, so that one host with a wrong key raises no alarm on
+  // the others.
   if (rows.count() == 0 || rows.count() < facts.up) return Obstacle::kNone;
   const Duration age = facts.now - rows.since;
   if (rows.readable == 0) {
@@ -47,7 +48,7 @@ Obstacle ObstacleOfRecords(const Facts& facts) {
   return has_failed && MayRecordsBeAlive(facts) ? Obstacle::kRecordsUnreachable : Obstacle::kNone;
 }
 
-// Only a host that was expected at the start and has a key can take this one out of service.
+// This member is locked out only by a host that was expected at startup and uses a different key.
 bool IsLockedOut(const Facts& facts) {
   if (facts.has_met()) return false;
   if (!facts.key_refusal.ok() && !facts.key_refusal.Is(errors::kPeerNotSealed)) return true;
@@ -57,12 +58,13 @@ bool IsLockedOut(const Facts& facts) {
 bool IsSearching(const Facts& facts) {
   if (facts.has_met()) return false;
   const Sightings& rows = facts.rows;
-  // The core reports isolation after one tolerance without a sign of the former peers.
+  // The core reports isolation after one tolerance without contact to the former peers.
   if (facts.own.has_no_sign && !facts.own.is_isolated) return true;
   if (rows.were_at_start && MayRecordsBeAlive(facts) && facts.now - rows.since < facts.tolerance) {
     return true;
   }
-  // A deferred join prolongs the search. A later one must not disrupt a host that serves alone.
+  // A join that is deferred soon after startup extends the search. A later one must not disrupt a
+  // host that already serves alone.
   if (!facts.own.deferred_at.is_never() &&
       facts.uptime() - (facts.now - facts.own.deferred_at) < facts.tolerance) {
     return true;
@@ -109,7 +111,7 @@ State StateOf(const Facts& facts) {
 }
 
 Obstacle ObstacleOf(const Facts& facts) {
-  // During the first join, its own error is the cause.
+  // During the first join, a rejected key is reported as the join's error instead.
   if (facts.is_joining_first()) return ObstacleOfRecords(facts);
   if (facts.key_refusal.Is(errors::kPeerNotSealed)) return Obstacle::kPeerWithoutKey;
   if (!facts.key_refusal.ok()) return Obstacle::kKeyRejected;
@@ -139,7 +141,7 @@ bool IsSyncAbandoned(const Facts& facts) {
 bool IsWhole(const Facts& facts, List list) {
   const State state = StateOf(facts, list);
   if (state != State::kDegraded) return state > State::kDegraded;
-  // A new host that cannot reach its cluster knows nothing, so its lists must not replace others.
+  // A new host that cannot reach its cluster has no data, so clients must not use its empty lists.
   const bool knows_nothing =
       !facts.has_met() && !facts.was_member && facts.rows.were_at_start && MayRecordsBeAlive(facts);
   return !knows_nothing;

@@ -57,7 +57,7 @@ void ForkGuard::Watch(const Driver* driver, int lock) {
                    [](uv_prepare_t* turn) { static_cast<ForkGuard*>(turn->data)->Look(); });
 }
 
-// The driver replaces its sockets when it adds IPv6.
+// Updates the guarded descriptors, because the driver replaces its sockets when it adds IPv6.
 void ForkGuard::Look() {
   const Driver::Sockets sockets = driver_->sockets();
   const Address bound = driver_->bound();

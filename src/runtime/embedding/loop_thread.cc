@@ -31,7 +31,7 @@ Error Broken(std::string_view fact) {
 
 }  // namespace
 
-// Gives each line to the log of the thread that writes it.
+// Routes each log line to the sink of the LoopThread that owns the calling thread.
 class LoopThread::Router final : public LogSink {
  public:
   bool Wants(LogLevel level) const override {
@@ -52,7 +52,7 @@ absl::Status LoopThread::Start(Hooks hooks) {
   }();
   hooks_ = std::move(hooks);
   if (const int error = uv_loop_init(&loop_); error != 0) return SystemError(-error);
-  // It shares the descriptor that the loop has already, so it cannot fail.
+  // This cannot fail, because the handle reuses a descriptor that the loop already has.
   wake_.Open(this, uv_async_init, &loop_,
              [](uv_async_t* wake) { static_cast<LoopThread*>(wake->data)->RunTasks(); });
   takes_tasks_ = true;
@@ -60,7 +60,8 @@ absl::Status LoopThread::Start(Hooks hooks) {
     static_cast<LoopThread*>(self)->Run();
     return nullptr;
   };
-  // A thread inherits the mask. So it gets no signal of the program, and SIGPIPE ends nothing.
+  // The new thread inherits a full signal mask, so it receives none of the application's signals,
+  // and SIGPIPE is harmless.
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
@@ -75,7 +76,7 @@ absl::Status LoopThread::Start(Hooks hooks) {
 }
 
 absl::Status LoopThread::Call(Task task) {
-  // An Error is a deep copy. Copies of a status would share their memory between the threads.
+  // The result is an Error, because copies of an absl::Status would share memory between threads.
   const auto result = std::make_shared<std::optional<Error>>();
   Post([this, result, task = std::move(task)] {
     task([this, result](const absl::Status& status) {
@@ -113,7 +114,7 @@ void LoopThread::Post(std::function<void()> task) {
   uv_async_send(wake_.get());
 }
 
-// Only those that wait now. Otherwise busy callers could keep the loop from its sockets.
+// Runs only the tasks that are queued now, so that busy callers cannot starve the loop's sockets.
 void LoopThread::RunTasks() {
   std::unique_lock held(mutex_);
   const std::deque<std::function<void()>> tasks = std::exchange(tasks_, {});
@@ -139,7 +140,8 @@ void LoopThread::Run() {
   End(why_, false);
 }
 
-// It does not return on our threads, so that the check cannot go on to abort.
+// On the library's threads, this never returns, so that the failed check does not abort the
+// application.
 void LoopThread::OnFailedCheck(std::string_view line) {
   LoopThread* const self = Owner();
   if (self == nullptr) {
@@ -161,7 +163,7 @@ void LoopThread::Break(const Error& why) {
 
 void LoopThread::End(const Error& why, bool is_given_up) {
   std::unique_lock held(mutex_);
-  if (end_) return;  // a disk has answered after all
+  if (end_) return;  // already abandoned, but the hung disk has recovered
   takes_tasks_ = false;
   held.unlock();
   hooks_.on_end(why);

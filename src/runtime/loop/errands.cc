@@ -19,12 +19,12 @@ constexpr char kRaiseThreadLimit[] =
 
 }  // namespace
 
-// What the loop shares with a thread, which can outlive the Errands.
+// The state that the event loop shares with a thread, which can outlive the Errands object.
 struct Errands::Desk {
   std::function<void()> work;
   void* owner = thread_owner;
   std::mutex lock;
-  uv_async_t* has_ended = nullptr;  // null: closed
+  uv_async_t* has_ended = nullptr;  // null once the handle is closed
 };
 
 Error Errands::ErrorOf(int error) {

@@ -16,7 +16,7 @@ void Timer::Set(uint64_t delay_ms, uint64_t period_ms, Action* action) {
   action_ = std::move(*action);
   const auto on_due = [](uv_timer_t* timer) {
     auto* const self = static_cast<Timer*>(timer->data);
-    const Action due = self->action_;  // it may replace itself
+    const Action due = self->action_;  // a copy, because the action may replace itself
     due();
     if (timer->data != nullptr && !self->is_active()) self->Stop();
   };

@@ -38,7 +38,7 @@ void Worker::Push(std::function<void()> work, std::function<void()> done, Rank r
     worker->Serve();
   };
   if (thread_ || uv_thread_create(&thread_.emplace(), serve, this) == 0) return;
-  // The system gives us no thread. The loop does this job, and the next one tries again.
+  // No thread could be created. Run this job on the event loop; the next Push() tries again.
   thread_.reset();
   RunNext(rank);
 }

@@ -29,7 +29,7 @@ constexpr size_t kChildStackBytes = size_t{256} * 1024;
 
 constexpr char kOomScoreFile[] = "/proc/self/oom_score_adj";
 
-// Without memory, the kernel then kills this program and its children before the agent.
+// Makes the OOM killer choose this program and its children before the agent.
 void VolunteerForOomKiller(bool is_undumpable) {
   if (is_undumpable) prctl(PR_SET_DUMPABLE, 1);
   const int score = open(kOomScoreFile, O_WRONLY | O_CLOEXEC);
@@ -47,9 +47,9 @@ void* ReapOnThread(void* id) {
 
 }  // namespace
 
-// What the loop shares with the thread, and with the child until its program begins.
+// The state shared by the event loop, the spawning thread, and the child until it calls exec.
 struct Child::SharedState {
-  // The lives whose threads run. It is never destroyed, because they can outlast main().
+  // The states whose threads are running. It is never destroyed, because they can outlive main().
   struct Registry {
     std::mutex lock;
     std::set<SharedState*> lives;
@@ -69,15 +69,15 @@ struct Child::SharedState {
 
   Order order;
   End end;
-  bool is_undumpable = false;  // and root therefore owns our files in /proc
+  bool is_undumpable = false;  // if so, root owns our files in /proc
   ParentDeathSignal death_signal;
-  std::mutex reaping;  // so no signal goes to a later process with the same id
+  std::mutex reaping;  // prevents signalling a process that has reused the id
   std::atomic<pid_t> group = 0;
   std::atomic<bool> is_killed = false;
 };
 
 void Child::SharedState::Run() {
-  // No handler of ours may run in the child, which shares our memory.
+  // Block all signals, so that none of our handlers runs in the child, which shares our memory.
   sigset_t all;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, nullptr);
@@ -103,8 +103,8 @@ void Child::SharedState::Run() {
 
 int Child::SharedState::Spawn() {
   if (const int error = death_signal.Open(SIGKILL); error != 0) return error;
-  // The child writes a byte when it has its group, and later its error. Memory alone would not do:
-  // emulators and sanitizers turn vfork() into fork().
+  // The child writes one byte after setsid(), and its errno if exec fails. Shared memory is not
+  // enough, because emulators and sanitizers turn vfork() into fork().
   int report[2];
   if (pipe2(report, O_CLOEXEC) != 0) return errno;
   const std::vector<char*> arguments = PointersTo(order.arguments);
@@ -124,11 +124,11 @@ int Child::SharedState::Spawn() {
   return error;
 }
 
-// It has a frame of its own, because the child runs on this stack.
+// Not inlined, because the vfork() child runs on this stack and needs its own frame.
 [[gnu::noinline]] pid_t Child::SharedState::Fork(char* const* arguments, char* const* environment,
                                                  int report) {
-  // Being dumpable is a property of the memory, so a child that changes it needs a copy. Unlike
-  // fork(), _Fork() takes no lock of malloc().
+  // The dumpable flag belongs to the address space, so a child that changes it needs a copy. Unlike
+  // fork(), _Fork() takes no malloc() lock.
   const pid_t child = is_undumpable ? _Fork() : vfork();
   if (child == 0) Become(arguments, environment, report);
   return child;
@@ -144,7 +144,7 @@ void Child::SharedState::Become(char* const* arguments, char* const* environment
   for (size_t stream = 0; stream < order.streams.size(); ++stream) {
     dup2(order.streams[stream], static_cast<int>(stream));
   }
-  // Not only at the exec: while that hangs, the child must hold no socket, lock or pipe.
+  // Do not rely on O_CLOEXEC: if exec hangs, the child must not hold our sockets, locks or pipes.
   CloseOwnDescriptors(report);
   UseFirstDescriptorLimit();
   VolunteerForOomKiller(is_undumpable);
@@ -188,7 +188,7 @@ void Child::SharedState::Kill() {
 }
 
 void Child::Start(uv_loop_t* loop, Order order, Done done) {
-  // If our parent has ignored the signal, the kernel would drop the exit code.
+  // If we inherited an ignored SIGCHLD, the kernel would discard the child's exit code.
   struct sigaction action {};
   sigaction(SIGCHLD, nullptr, &action);
   if (action.sa_handler == SIG_IGN) signal(SIGCHLD, SIG_DFL);
@@ -220,7 +220,7 @@ void Child::KillAll() {
 void Child::ReapInherited() {
   while (waitpid(-1, nullptr, WNOHANG) > 0) {
   }
-  // On a busy host or a frozen disk, a killed process can take longer than our start.
+  // On a busy host or a hung disk, a killed child can outlast our startup, so a thread reaps it.
   std::ifstream children("/proc/thread-self/children");
   for (pid_t child = 0; children >> child;) {
     auto* const id = new pid_t(child);
@@ -235,8 +235,8 @@ void Child::ReapInherited() {
 
 bool Child::Includes(pid_t process) const {
   const pid_t leader = shared_ != nullptr ? shared_->group.load() : 0;
-  // The session covers a process whose parent has ended. The parents cover one that has left the
-  // session, as under sudo.
+  // The session id finds a process whose parent has exited. The ancestors find one that has left
+  // the session, as under sudo.
   for (; leader > 0 && process > 1; process = ParentOf(process)) {
     if (getsid(process) == leader) return true;
   }

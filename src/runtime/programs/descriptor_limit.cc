@@ -11,7 +11,7 @@ namespace {
 rlim_t first_limit = 0;
 rlim_t raised_limit = 0;
 
-// Keeps a limit that the operator has set since, with prlimit.
+// Changes the limit only if it is still `from`, to keep one that the operator has set with prlimit.
 bool ReplaceSoftLimit(rlim_t from, rlim_t to) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur != from) return false;

@@ -16,7 +16,7 @@ namespace {
 
 void (*unread_pipe_log)(const char* detail) = nullptr;
 
-// Without /proc, each number up to this one is tried. The limit of a container can be a billion.
+// Without /proc, all descriptors below this number are tried. A container's limit can be a billion.
 constexpr rlim_t kTriedMax = 65'536;
 
 // Never destroyed: a thread can start a program while the process ends.

@@ -15,7 +15,7 @@ namespace {
 
 constexpr char kDatastoreVariable[] = "MUSTER_DATASTORE";
 
-// MUSTER_DATASTORE_FILE is another variable.
+// Matches only the whole name, because MUSTER_DATASTORE_FILE is a different variable.
 bool NamesDatastore(std::string_view text) {
   const auto is_in_name = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_'; };
   const size_t size = std::string_view(kDatastoreVariable).size();
@@ -62,7 +62,7 @@ bool HoldsPassword(std::string_view url) {
   for (const absl::string_view part : absl::StrSplit(text, absl::ByAnyChar("?& "))) {
     const size_t equals = part.find('=');
     if (equals == absl::string_view::npos) continue;
-    // With an escape, the name could be any.
+    // A name with a percent escape could decode to any of these words.
     for (const char* const word : {"password", "passwd", "pwd", "secret", "token", "%"}) {
       if (absl::StrContains(part.substr(0, equals), word)) return true;
     }

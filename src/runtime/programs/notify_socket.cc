@@ -14,7 +14,7 @@ namespace muster::runtime {
 namespace {
 
 constexpr uint64_t kNotifyAgainMs = 50;
-// A manager that reads nothing must not fill the memory.
+// Bounds the queue, in case the service manager stops reading.
 constexpr size_t kNotificationsMax = 256;
 
 }  // namespace

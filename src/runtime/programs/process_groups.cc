@@ -13,12 +13,12 @@
 namespace muster::runtime {
 namespace {
 
-// A process of another user cannot be killed, and could create new groups without end.
+// A bound is needed, because another user's process cannot be killed and may keep creating groups.
 constexpr int kKillRoundsMax = 100;
 
 }  // namespace
 
-// Unlike `stat`, this file does not wait for a process that is in execve().
+// Reads `status`, because reading `stat` blocks while the process is in execve().
 pid_t ParentOf(pid_t process) {
   std::ifstream status("/proc/" + std::to_string(process) + "/status");
   pid_t parent = 0;
@@ -51,7 +51,7 @@ bool ProcessGroups::Find() {
     pid_t process = 0;
     std::from_chars(entry->d_name, entry->d_name + std::strlen(entry->d_name), process);
     if (process == 0) continue;
-    // The group is read first, so that it is never the group of a session that starts just now.
+    // Read the group first, so that a concurrent setsid() cannot give us the new session's group.
     const pid_t group = getpgid(process);
     if (group > 1 && getsid(process) == session_ && group != getpgrp() && IsOfCommand(process)) {
       groups_.insert(group);

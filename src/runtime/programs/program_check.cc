@@ -27,7 +27,7 @@ bool MayExecute(const std::string& path) {
   return faccessat(AT_FDCWD, path.c_str(), X_OK, AT_EACCESS) == 0;
 }
 
-// PrivateTmp= and ProtectHome= hide these folders from a unit of systemd, such as the agent's.
+// PrivateTmp= and ProtectHome= hide these directories from a systemd unit, such as the agent's.
 bool MayBeHidden(const std::string& path) {
   if (std::getenv("INVOCATION_ID") == nullptr) return false;
   return path.starts_with("/home/") || path.starts_with("/root/") || path.starts_with("/tmp/") ||
@@ -51,7 +51,7 @@ Error FaultOfMissing(const std::string& path, int error) {
       "from a unit");
 }
 
-// The kernel reads the first line of a script itself, and forgives nothing in it.
+// Checks a script's encoding and "#!" line, which the kernel parses strictly.
 std::optional<Error> FindScriptFault(const std::string& path) {
   char buffer[256];  // as much as the kernel reads
   std::ifstream file(path, std::ios::binary);
@@ -66,7 +66,7 @@ std::optional<Error> FindScriptFault(const std::string& path) {
   std::string_view line = text->substr(0, text->find('\n'));
   if (line.ends_with('\r')) {
     return Error(errors::kBadEncoding, path + " has Windows line endings",
-                 // No backslash, which a log line would double.
+                 // The command avoids backslashes, which the log would escape.
                  "sed -i 's/[[:cntrl:]]$//' " + ShellWord(path));
   }
   if (!line.starts_with("#!")) return std::nullopt;  // the shell runs it
@@ -104,7 +104,7 @@ std::optional<Error> FindProgramFault(const std::string& path) {
 std::optional<Error> FindCommandFault(const std::string& name) {
   if (name.find('/') != std::string::npos) return FindProgramFault(name);
   const char* const folders = std::getenv("PATH");
-  std::string first;  // that exists
+  std::string first;  // the first candidate that exists
   for (const absl::string_view folder :
        absl::StrSplit(folders != nullptr ? folders : kUsualPath, ':')) {
     const std::string path = (folder.empty() ? "." : std::string(folder)) + "/" + name;

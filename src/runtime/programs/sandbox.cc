@@ -15,12 +15,12 @@ namespace muster::runtime {
 namespace {
 
 struct SandboxLimit {
-  const char* signs;  // with '|' between them
+  const char* signs;  // error texts that indicate this limit, separated by '|'
   const char* limit;
-  const char* lines;  // null: most lines of the sandbox imply it
+  const char* lines;  // unit settings that lift it; null if most sandbox settings imply it
 };
 
-// The first that fits counts.
+// The first matching entry is used.
 constexpr SandboxLimit kSandboxLimits[] = {
     {"sudo |sudo:|no new privileges", "the systemd sandbox forbids sudo and other setuid programs",
      nullptr},
@@ -49,7 +49,7 @@ constexpr SandboxLimit kSandboxLimits[] = {
      "SystemCallFilter="},
 };
 
-// So "/srv/tmp" is not "/tmp".
+// Returns whether `sign` occurs at the start of a word, so that "/srv/tmp" does not match "/tmp".
 bool BeginsAWord(std::string_view text, std::string_view sign) {
   for (size_t at = text.find(sign); at != std::string_view::npos; at = text.find(sign, at + 1)) {
     if (at == 0 || !absl::ascii_isalnum(static_cast<unsigned char>(text[at - 1]))) return true;

@@ -5,7 +5,7 @@
 namespace muster::sim {
 namespace {
 
-// Troubles of a member that are further apart do not add up.
+// Faults of one member that are further apart than this do not count as flapping.
 constexpr Duration kRelapse = Duration::Seconds(150);
 
 }  // namespace
@@ -103,7 +103,7 @@ bool GoodLinks::IsFalseFailure(TimePoint now, int observer, int subject) const {
   }
   if (good_since == TimePoint()) return true;
   if (good_since.is_never()) return false;
-  // A sick member may be kept out by those that have missed it themselves.
+  // A flapping member may be kept on probation by the peers that observed its outages.
   const int spells = members_[b].spells;
   return now - good_since > in_flight_ + probation_ * std::clamp(spells - 1, 0, 2);
 }

@@ -54,8 +54,8 @@ Error ConnectCause(int number, std::string_view ip, std::string_view listen_sett
   }
 }
 
-// A standby is expected to be read-only. The cause is then with the host that should be the
-// primary.
+// Ranks errors by how likely they are the cause. A standby is expected to be read-only, so that
+// error ranks below those of the host that should be the primary.
 int WeightOf(const Error& error) {
   if (error.Is(errors::kDatastoreReadOnly)) return 0;
   for (const ErrorCode& on_the_way :
@@ -75,7 +75,7 @@ Error ConnectError(int number, std::string_view ip, std::string_view listen_sett
 }
 
 int ConnectErrnoIn(std::string_view text) {
-  // The words for ENFILE begin with those for EMFILE.
+  // ENFILE must come before EMFILE, whose message is a prefix of ENFILE's.
   for (const int number :
        {ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, ETIMEDOUT, EAFNOSUPPORT, EADDRNOTAVAIL, EACCES,
         EPERM, ECONNRESET, ENFILE, EMFILE, ENOMEM, ENOBUFS}) {
@@ -93,7 +93,7 @@ Error WrongServerError(std::string fact) {
   return {errors::kWrongServer, std::move(fact), "check the host and port in the URL"};
 }
 
-// A process tries to load a library only once (src/on_demand).
+// The fix needs a restart, because a process tries to load a library only once (src/on_demand).
 Error LibraryMissingError(std::string_view library, std::string_view package) {
   return {errors::kLibraryMissing, absl::StrCat("cannot load ", ToAbsl(library)),
           absl::StrCat("install the package that provides it (", ToAbsl(package),

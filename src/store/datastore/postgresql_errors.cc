@@ -18,8 +18,7 @@ namespace {
 
 constexpr size_t kTextMax = 300;
 constexpr size_t kSqlStateLength = 5;
-// libpq 14 and later begin the text of each attempt with the first, and end the host with the
-// second.
+// In libpq 14 and later, the message of each attempt has the form kAttempt, host, kAttemptFailed.
 constexpr std::string_view kAttempt = "connection to server ";
 constexpr std::string_view kAttemptFailed = " failed: ";
 constexpr char kListenSetting[] = "listen_addresses in postgresql.conf";
@@ -60,7 +59,7 @@ size_t FindSqlState(std::string_view text) {
   return std::string_view::npos;
 }
 
-// For errors of libpq before the server has sent one.
+// Classifies an error that libpq produced itself, without an SQLSTATE from the server.
 absl::StatusCode CodeOfWords(std::string_view text) {
   if (Contains(text, "no password supplied")) return absl::StatusCode::kUnauthenticated;
   for (const std::string_view word : {"read-only", "hot standby", "not in recovery", "certificate",
@@ -77,7 +76,7 @@ std::string Cleaned(std::string_view text, const PostgresqlLogin& login) {
   return OneLine(absl::StrReplaceAll(ToAbsl(text), {{login.password, "***"}}));
 }
 
-// For a remedy that users type, in SQL or in pg_hba.conf.
+// Quotes a name for a suggested SQL command or pg_hba.conf line. Returns `unknown` if it is unsafe.
 std::string SqlName(const std::string& name, const char* unknown) {
   if (name.empty() || !std::ranges::all_of(name, IsHostByte)) return unknown;
   return absl::StrCat("\"", name, "\"");
@@ -85,7 +84,7 @@ std::string SqlName(const std::string& name, const char* unknown) {
 std::string RoleOf(const PostgresqlLogin& login) { return SqlName(login.user, "ROLE"); }
 std::string DatabaseOf(const PostgresqlLogin& login) { return SqlName(login.database, "DATABASE"); }
 
-// The server's text has this host's address as the server sees it, also behind NAT.
+// Takes this host's address from the server's message, so that the line is also right behind a NAT.
 std::string HbaLine(std::string_view text, const PostgresqlLogin& login) {
   const std::string who = absl::StrCat(DatabaseOf(login), " ", RoleOf(login));
   const std::string line = Cleaned(text.substr(text.find("pg_hba.conf")), login);
@@ -98,8 +97,8 @@ std::string HbaLine(std::string_view text, const PostgresqlLogin& login) {
   return absl::StrCat("host ", who, " ", range, " scram-sha-256");
 }
 
-// The functions below return errors without a fact. A server may write in any language. So its
-// words only refine what the SQLSTATE says.
+// The functions below leave Error::fact empty. A server's message may be in any language, so it is
+// used only to refine the SQLSTATE.
 
 Error LoginCause(std::string_view sqlstate, std::string_view text, const PostgresqlLogin& login) {
   const auto refused = [](std::string remedy) {
@@ -274,7 +273,7 @@ Error StatementCause(std::string_view sqlstate, std::string_view text,
   return ServerCause(sqlstate, text, login);
 }
 
-// For errors of libpq before the server has sent one.
+// Explains an error that libpq produced itself, without an SQLSTATE from the server.
 Error LibpqCause(std::string_view text, const PostgresqlLogin& login) {
   if (Contains(text, "no password supplied")) {
     return {errors::kDatastoreLogin, "",
@@ -298,7 +297,7 @@ Error LibpqCause(std::string_view text, const PostgresqlLogin& login) {
             "specify the server's CA certificate in the URL: sslrootcert=FILE; check that neither "
             "certificate has expired"};
   }
-  // libpq's own words say what is wrong with these files.
+  // No remedy is added, because libpq's message says what is wrong with these files.
   if (Contains(text, "certificate") || Contains(text, "private key"))
     return {errors::kClientCertificate, ""};
   if (Contains(text, "invalid response") || Contains(text, "expected authentication request"))
@@ -319,8 +318,8 @@ Error LibpqCause(std::string_view text, const PostgresqlLogin& login) {
   return {Contains(text, "SSL") ? errors::kDatastoreTls : errors::kDatastoreError, ""};
 }
 
-// libpq tries with TLS, then without. The last attempt counts, unless pg_hba.conf admits only an
-// earlier one: then the server's answer to that one is the cause.
+// libpq tries with TLS, then without. Returns the last attempt's message, unless pg_hba.conf
+// rejected that attempt and the server sent an error for an earlier one.
 std::string_view AttemptThatCounts(std::string_view text) {
   const size_t last = text.rfind(kAttempt);
   if (last == std::string_view::npos) return text;

@@ -22,7 +22,7 @@ struct RedisErrorRule {
   std::string_view sign;
   ErrorCode cause;
   const char* remedy = "";
-  std::optional<absl::StatusCode> kind = {};  // unset: that of `cause`
+  std::optional<absl::StatusCode> kind = {};  // if unset, the kind of `cause` is used
 };
 
 constexpr char kAddLogin[] =
@@ -72,7 +72,7 @@ constexpr RedisErrorRule kTexts[] = {
     {"user executing the script can't", errors::kDatastoreForbidden},
     // A script has removed one of its keys from a migrating slot, and then used it again.
     {"attempted to access a non local key", errors::kDatastoreNotReady, kSlotMigrates},
-    // CONFIG SET would need a connection, too.
+    // The remedy avoids CONFIG SET, which would need a connection too.
     {"max number of clients", errors::kTooManyClients,
      "stop other clients of the server, or raise maxclients in its config file and restart it",
      absl::StatusCode::kUnavailable},
@@ -113,8 +113,8 @@ std::string Printable(std::string_view reply, std::string_view secret) {
   return text;
 }
 
-// The command only adds rights, because other programs may share the user. It adds the keys only if
-// they are missing: Redis rejects a pattern for a user that has all keys.
+// The suggested command only adds permissions, because other applications may share the user. It
+// adds the key pattern only if that is missing: Redis rejects a pattern for a user with all keys.
 std::string RightsRemedy(std::string_view reply, std::string_view user) {
   const bool is_plain = !user.empty() && std::ranges::all_of(user, IsHostByte);
   return absl::StrCat(

@@ -120,7 +120,7 @@ absl::Status ParseRedisParameters(std::string_view text, RedisUrl* url) {
   return absl::OkStatus();
 }
 
-// A parameter without an effect is an error: the user relies on it.
+// Rejects parameters that would have no effect, because the user may be relying on them.
 absl::Status CheckRedisParameters(const RedisUrl& url) {
   const TlsSettings& tls = url.tls;
   if (url.master.empty() && url.sentinel_login != RedisLogin()) {

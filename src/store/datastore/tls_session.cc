@@ -144,7 +144,7 @@ class GnuTlsSession final : public TlsSession {
   const int socket_;
   std::string host_;  // without a scope or a final dot
   std::array<gnutls_typed_vdata_st, 2>
-      wanted_{};  // of the server's certificate; GnuTLS points here
+      wanted_{};  // what the server's certificate must match; GnuTLS keeps a pointer to it
   gnutls_certificate_credentials_t credentials_ = nullptr;
   gnutls_session_t session_ = nullptr;
   bool has_certificate_ = false;
@@ -231,7 +231,7 @@ absl::Status GnuTlsSession::Handshake(TimePoint until) {
   }
   if (*end < 0) return Failure(*end);
   is_established_ = true;
-  // The authorities of a system take megabytes, and only the handshake needs them.
+  // Free the system's CA certificates, which take megabytes and are needed only for the handshake.
   gnutls_x509_trust_list_t none = nullptr;
   if (gnutls_x509_trust_list_init(&none, 1) == 0) {
     gnutls_certificate_set_trust_list(credentials_, none, 0);
@@ -286,7 +286,7 @@ absl::Status GnuTlsSession::Send(std::string_view bytes, TimePoint until) {
   return absl::OkStatus();
 }
 
-// Takes a whole record. So GnuTLS keeps no data that a wait for the socket would miss.
+// Reads a whole TLS record, so that GnuTLS buffers no data that polling the socket would miss.
 absl::StatusOr<std::string> GnuTlsSession::Receive(TimePoint until) {
   MUSTER_RETURN_IF_ERROR(thread_->Await(socket_, POLLIN, until));
   std::array<char, kTlsRecordBytesMax> buffer;

@@ -13,7 +13,8 @@ namespace {
 
 bool IsThere(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 
-// After a crash, the log has the last batches. It moves first, so that a second try ends the move.
+// After a crash, the WAL holds the last batches. The database file moves last, so that a retry can
+// finish an interrupted move.
 absl::Status MoveDatabase(const std::string& from, const std::string& to) {
   for (const char* const suffix : {PendingFile::kSuffix, "-wal", "-shm", ""}) {
     if (IsThere(from + suffix)) MUSTER_RETURN_IF_ERROR(RenameDurably(from + suffix, to + suffix));

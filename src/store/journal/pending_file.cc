@@ -114,7 +114,7 @@ absl::StatusOr<JournalBatch> PendingFile::Read(uint64_t stamp, const Sequence& a
   clock.Begin(now);
   std::string_view rest = text;
   while (const std::optional<proto::PendingBatch> message = TakePendingBatch(&rest)) {
-    const bool has_link = message->delayed_stamp() != 0;  // 0.12.0 wrote none
+    const bool has_link = message->delayed_stamp() != 0;  // 0.12.0 wrote no stamps
     if (has_link && stamp != message->previous_stamp() && stamp != message->delayed_stamp()) break;
     for (int i = 0; i < message->entries_size(); ++i) {
       const Sequence place = UnpackPlace(message->places(i));
@@ -124,7 +124,7 @@ absl::StatusOr<JournalBatch> PendingFile::Read(uint64_t stamp, const Sequence& a
       const bool is_value = entry.event && entry.event->is_retained() && entry.is_shown;
       if (is_value) batch.retained.push_back(entry.event);
     }
-    // The senders of a batch that the journal already has can be outdated.
+    // Skip the senders of a batch that the journal already has, because they can be outdated.
     if (batch.entries.empty()) continue;
     for (const std::string& sender : message->senders()) {
       batch.senders.push_back(DecodeSender(sender, clock));
