@@ -1,4 +1,4 @@
-// Queries that a script answers on each agent. Serf, if there is one, gets the same afterwards.
+// Measures queries that a script answers on each agent, and then the same with Serf, if available.
 
 #include <sys/stat.h>
 
@@ -18,16 +18,16 @@
 namespace muster::bench {
 namespace {
 
-constexpr Duration kSettlingPerAgent = Duration::Millis(150);  // for the gossip about the joins
+constexpr Duration kSettlingPerAgent = Duration::Millis(150);  // lets the join gossip finish
 constexpr Duration kBetweenQueries = Duration::Seconds(1);
 constexpr Duration kAnswerTimeout = Duration::Seconds(5);
 constexpr double kShareOfSerfMax = 0.5;
 
-// With the number of its agent as the argument. EventScanner finds what it prints.
+// The script's argument is the number of its agent. EventScanner parses its output.
 constexpr char kAnswerScript[] = "#!/bin/sh\nprintf '#%06d#' \"$1\"\n";
 
 struct QueryTimes {
-  Samples last_s;  // until the last answer that arrived; so a lost answer adds no time
+  Samples last_s;  // time to the last response received; lost responses add no time
   size_t expected = 0;
   size_t lost = 0;
   size_t repeated = 0;

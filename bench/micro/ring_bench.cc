@@ -1,4 +1,4 @@
-// The owners of a key: the cost of a look-up, the balance, and how many keys move.
+// Measures key ownership: the cost of a lookup, the balance, and how many keys move.
 
 #include <algorithm>
 #include <string>
@@ -27,7 +27,7 @@ void LookUp(benchmark::State& state) {
 }
 BENCHMARK(LookUp)->ArgsProduct({{10, 1000}, {1, 3}});
 
-// Each round is one key, with all members and without the last.
+// Each iteration compares the owners of one key with all members, and without the last member.
 void Spread(benchmark::State& state) {
   const std::vector<OwnerCandidate> places = PlacesInFiveZones(state.range(0));
   const auto replicas = static_cast<size_t>(state.range(1));

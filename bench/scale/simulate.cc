@@ -1,4 +1,4 @@
-// The simulated rows of bench/scale. Prints one line of JSON.
+// Runs the simulated scenarios of bench/scale, and prints one line of JSON.
 
 #include <algorithm>
 #include <cstdio>
