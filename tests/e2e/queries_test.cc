@@ -1,4 +1,4 @@
-// Queries between three sealed agents, through the command line.
+// Tests queries between three encrypted agents, through the command line.
 
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@
 namespace muster::e2e {
 namespace {
 
-// Longer than any budget of these tests: a command with it ends only because all results have come.
+// Longer than any test deadline, so a command with this flag ends only when all results arrive.
 constexpr char kNever[] = "--timeout=10m";
 
 class Queries : public testing::Test {
@@ -59,7 +59,7 @@ class Queries : public testing::Test {
     return std::make_unique<RunningCommand>(Path(absl::StrCat("out", ++commands_)), words,
                                             cluster_[agent].socket());
   }
-  // Until so many runs of the handler `slow` hang on n3.
+  // Waits until the handler `slow` has been started `runs` times on n3.
   bool WaitHanging(size_t runs) {
     return WaitUntil(kTestDeadline, [&] { return ReadFile(Path("started")).size() >= runs; });
   }
@@ -133,7 +133,7 @@ TEST_F(Queries, AQueryIsNoEventAndIsNotStored) {
     ASSERT_TRUE(
         WaitUntil(kTestDeadline, [&] { return Has(ReadFile(Path(file)), "from-an-event"); }));
   }
-  // The output of the reader and of the handlers, the logs, and the data folders.
+  // Search the output of the event reader and the handlers, the logs, and the data directories.
   for (const auto& file : std::filesystem::recursive_directory_iterator(cluster_.folder().path())) {
     if (!file.is_regular_file()) continue;
     const std::string bytes = ReadFile(file.path());

@@ -1,6 +1,6 @@
-// The asking guest in a whole node. The input bytes are a script of messages from other members,
-// commands and time. Each own query must have one result for each member, then one end. The harness
-// calls Node::Check after each step, and the outbox aborts if a datagram is too large.
+// Fuzzes queries in a complete node. The input is a script of peer messages, commands and delays.
+// Each local query must have one result for each member, then one end. The harness calls
+// Node::Check after each step, and the outbox aborts if a datagram is too large.
 
 #include <algorithm>
 #include <map>
@@ -22,7 +22,7 @@ namespace {
 
 constexpr uint64_t kMembers = 3;
 constexpr size_t kStepsMax = 200;
-// The longest timeout of an own query. Long waits only make the fuzzer slow.
+// The longest timeout of a local query. Long waits only slow the fuzzer down.
 constexpr Duration kTimeoutMax = Duration::Millis(255);
 
 class Story {
@@ -52,7 +52,7 @@ class Story {
     return byte == 255 ? kQueryBytesMax : byte % 8 * 400;
   }
   QueryRef TheirRef() { return {Byte() % 2U, Byte() % 3U, Byte() % 2U}; }
-  // Of the request that the node has sent last.
+  // Refers to the last request that the node sent.
   QueryRef OurRef() { return {sent_.lane, sent_.number, Byte() % 2 == 0 ? sent_.stamp : Byte()}; }
   FragmentedPayload::Pieces SomePieces() { return {{Byte(), Byte() / 128U * ~uint64_t{0}}}; }
   std::string_view Text(size_t bytes) const { return std::string_view(text_).substr(0, bytes); }
@@ -97,7 +97,7 @@ class Story {
   void Begin() {
     Query query{"name", std::string(SomeSize(), 'q'), {}, Duration::Millis(Byte())};
     const uint8_t chosen = Byte();
-    // From the node itself to a member that it does not know.
+    // The targets can include the node itself (0) and an unknown member (kMembers + 1).
     for (uint64_t n = 0; n <= kMembers + 1; ++n) {
       if ((chosen >> n & 1) != 0) query.members.push_back(IdOf(n));
     }

@@ -26,7 +26,7 @@ Table MakeTable() {
   return table;
 }
 
-// Each query counts once. An answer parses, fits, and repeats the id and the question.
+// Each query must increment one counter. A response must parse, fit, and echo the id and question.
 void Try(std::span<const uint8_t> bytes, Names::State state, Transport transport) {
   static Table table = MakeTable();
   static Bytes out(kMaxMessage);

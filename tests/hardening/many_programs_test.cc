@@ -1,4 +1,5 @@
-// T-23: a real agent with more long connections than it takes. Its commands and its gossip go on.
+// T-23 in README.md: with more long-lived connections than it accepts, a real agent still serves
+// commands and gossips.
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -39,7 +40,7 @@ class ApiClient {
   ApiClient& operator=(const ApiClient&) = delete;
   ~ApiClient() { close(fd_); }
 
-  // False if the connection ends before this text has come.
+  // Reads until `text` has arrived. Returns false if the connection ends first.
   bool Gets(const std::string& text) {
     char buffer[4096];
     while (!absl::StrContains(read_, text)) {
@@ -57,7 +58,7 @@ class ApiClient {
 
 class ManyPrograms : public ::testing::Test {
  protected:
-  // Starts the agent after this `ulimit`. Its handler writes down the limit that it gets.
+  // Starts the agent with these `ulimit` arguments. Its handler records the limit that it inherits.
   void Start(const std::string& ulimit) {
     rlimit files = {};
     ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &files), 0);

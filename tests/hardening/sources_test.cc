@@ -1,4 +1,4 @@
-// T-37: a member's packets count from any source that it has proved, and from no other one.
+// T-37 in README.md: a member's packets are accepted only from its verified source addresses.
 
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@ constexpr int kAgent = 0;
 constexpr int kBehindNat = 1;
 constexpr int kFalseSource = 2;  // runs no agent
 
-// The parameter is the key; 0: none.
+// The parameter selects the encryption key; 0 disables encryption.
 class ForgedSources : public ::testing::TestWithParam<uint8_t> {
  protected:
   ForgedSources() : cluster_(Config()) {
@@ -61,7 +61,7 @@ class ForgedSources : public ::testing::TestWithParam<uint8_t> {
   }
 };
 
-// They have never arrived, so their seal is good.
+// The stolen datagrams were never delivered, so they authenticate and are not detected as replays.
 TEST_P(ForgedSources, TrueDatagramsFromAFalseSourceBringNoEventAndAreNotAmplified) {
   is_stealing_ = true;
   SendValue();

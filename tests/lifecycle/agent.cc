@@ -144,7 +144,7 @@ class VirtualHost : public member::HostRuntime {
 }  // namespace
 
 struct Agent::Disk {
-  // It is in memory, because each write waits for fsync.
+  // The directory is in /dev/shm, because each write waits for fsync.
   Disk() { MUSTER_CHECK(mkdtemp(directory.data()) != nullptr); }
   ~Disk() { std::filesystem::remove_all(directory); }
 
@@ -369,7 +369,7 @@ class Agent::Run : public model::ServiceDirectory {
   const int self_;
   const uint64_t epoch_;
   const TimePoint* const now_;
-  const Duration offset_;  // of the cluster's clock from this host's monotonic clock
+  const Duration offset_;  // the cluster's clock minus this host's monotonic clock
   Disk& disk_;
   VirtualHost* const host_;  // `own_` owns it
   member::ServiceTable table_;

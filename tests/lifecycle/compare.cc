@@ -85,7 +85,7 @@ void Comparison::CompareList() {
   }
 }
 
-// Handlers and client libraries know only the events, so these must add up to the list.
+// Handlers and client libraries see only the events, so replaying them must reproduce the list.
 void Comparison::CompareEvents() {
   const Truth::Recent& recent = truth_->recent();
   for (const InstanceEvent& event : events_) {

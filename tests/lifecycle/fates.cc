@@ -28,7 +28,7 @@ struct App {
   Process process = Process::kNone;
   TimePoint launched = {};
   bool is_draining = false;
-  std::optional<Report> report = {};  // the last one of this process
+  std::optional<Report> report = {};  // the last status that this process reported
   Agent::Connection connection = 0;
 
   Way way() const { return setup.way; }
@@ -293,7 +293,8 @@ class Player {
     for (int64_t round = 0; round < rounds; ++round) {
       End(app, Exit::kCrash);
       Launch(app);
-      // Some ways show nothing before it is ready, and only outages within 60 s form one incident.
+      // Some registration methods show nothing until the application is ready, and only outages
+      // within 60 s form one incident.
       if (round == rounds - 1 || round % 3 == 2 || rng_.Chance(2, 3)) BecomeReady(app);
     }
     cluster_.HoldBackGossip(false);
@@ -518,7 +519,7 @@ class Player {
   Truth& truth_;
   std::vector<App> apps_;
   std::array<Agent::Config, kHosts> configs_;
-  bool has_power_ = true;  // of n1
+  bool has_power_ = true;  // whether n1 is powered on
 };
 
 }  // namespace

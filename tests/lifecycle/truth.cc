@@ -6,7 +6,7 @@
 namespace muster::lifecycle {
 namespace {
 
-// The texts of 1.0.0, on which programs rely.
+// The reason texts of 1.0.0, on which applications rely.
 constexpr char kNotChecked[] = "not checked yet";
 constexpr char kDisconnected[] = "the process that registered it disconnected";
 constexpr char kNotReconnected[] = "the process that registered it did not reconnect";
@@ -76,7 +76,7 @@ void Truth::Crash(const InstanceId& id, const std::string& reason) {
   GoDown(&instance, State::kBroken, reason);
   instance.has_crashed = true;
   instance.crashed_at = now_;
-  // An application that hangs and then dies has failed once or twice.
+  // A hang followed by a crash may count as either one failure or two.
   if (std::exchange(instance.is_in_outage, false) && instance.certain.outages > 0) {
     --instance.certain.outages;
   }
@@ -114,7 +114,7 @@ void Truth::Register(const InstanceId& id, const Setup& setup) {
   fresh.reason = fresh.has_check ? kNotChecked : "";
   fresh.down_since = now_;
   BeginStartPeriod(&fresh);
-  // The manual does not say whether a new process counts as up before, if an earlier one was.
+  // The manual leaves open whether a new process counts as having been up if an earlier one was.
   if (once_up_.contains(ServiceOf(id))) fresh.was_up = Answer::kMaybe;
   if (up_before_start_.erase(id) > 0) fresh.was_up = Answer::kYes;
   for (auto& [other, old] : instances_) {
@@ -194,7 +194,7 @@ void Truth::Deregistered(const InstanceId& id) {
   Answer retires = StateOf(id) == State::kStopped
                        ? Answer::kYes
                        : kNot[static_cast<size_t>(instances_.at(id).was_up)];
-  // Maintenance outlasts a [[service]] table.
+  // Maintenance survives the removal of a [[service]] table.
   if (instances_.at(id).setup.way != Way::kConfig) maintenance_.erase(id);
   instances_.erase(id);
   for (const auto& [other, expected] : ListOf(id.host)) {

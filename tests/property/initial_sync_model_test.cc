@@ -41,7 +41,8 @@ class Model {
  public:
   Model(Rule rule, const Network& network) : rule_(rule), network_(network) {}
 
-  // Returns whether every host that reports a whole set has the value, in every reachable state.
+  // Returns whether each host that claims to be synchronized has the value, in all reachable
+  // states.
   bool IsSafe() const {
     std::vector<bool> seen(size_t{1} << (kHosts * kBitsPerHost));
     std::vector<State> open;
@@ -67,8 +68,8 @@ class Model {
     return true;
   }
 
-  // Returns whether all hosts become whole. Without restarts, no step undoes or prevents another,
-  // so all fair orders end in the same state, and one order is enough.
+  // Returns whether all hosts become synchronized. Without restarts, no step undoes or prevents
+  // another, so all fair orders end in the same state, and one order is enough.
   bool IsLive() const {
     State state = Initial();
     for (size_t before = 0; before != KeyOf(state);) {

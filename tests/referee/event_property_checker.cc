@@ -10,7 +10,7 @@
 namespace muster::referee {
 namespace {
 
-constexpr int64_t kShare = 48;  // of one sender in a small history
+constexpr int64_t kShare = 48;  // one sender's quota of events with the small history limit
 constexpr uint64_t kTicksBetweenBursts = 30;
 constexpr uint64_t kBurstRng = 0x6275727374;
 
@@ -50,7 +50,7 @@ core::events::Draft EventPropertyChecker::NewDraft(int host) {
 void EventPropertyChecker::SendSome(int tick) {
   const int members = truth_.members();
   for (int host = 0; host < members; ++host) {
-    // The draws of one host and tick depend on no others, so a minimised history keeps its events.
+    // Each host and tick has its own generator, so that a minimised scenario keeps its events.
     Rng rng(seed_ << 32 | (static_cast<uint64_t>(tick) * 64 + static_cast<uint64_t>(host)));
     if (!rng.Chance(1, static_cast<uint64_t>(std::max(30, 4 * members)))) continue;
     if (!CanSend(host)) continue;

@@ -11,7 +11,7 @@
 namespace muster::referee {
 namespace {
 
-// The order of the draws decides what a seed means. So a new kind of trouble needs new seeds.
+// A seed's scenario depends on the order of the draws, so a new kind of fault needs new seeds.
 class Generator {
  public:
   explicit Generator(int seed) : rng_(static_cast<uint64_t>(seed) * 7919 + 1) {
@@ -38,7 +38,7 @@ class Generator {
     return Sorted();
   }
 
-  // A usual history, with one or two troubles of NATs and firewalls besides.
+  // Returns a normal scenario with one or two additional NAT or firewall faults.
   History RunNat(const std::vector<Kind>& only) && {
     using enum Kind;
     constexpr Kind kKinds[] = {kPort, kSource, kDialOut, kTcp};
@@ -77,13 +77,13 @@ class Generator {
     const int scale = In(0, 9);
     return scale < 2 ? In(1, 7) : scale < 7 ? In(8, 25) : scale < 8 ? In(26, 70) : In(71, 130);
   }
-  // Two hosts always stay.
+  // Counts one more permanently lost host, and returns whether at least two hosts would remain.
   bool MayOneMoreGo() { return ++gone_ <= history_.members - 2; }
   void Delay(int seconds) {
     for (Trouble& trouble : history_.troubles) trouble.at += seconds;
   }
 
-  // The same history for a longer tolerance.
+  // Scales all times of the scenario for a longer tolerance.
   void Stretch(int factor) {
     if (history_.forget_after != kDay) history_.forget_after *= factor;
     for (Trouble& trouble : history_.troubles) {
@@ -185,7 +185,7 @@ class Generator {
     if (who == 0 && In(0, 2) == 0 && MayOneMoreGo()) trouble->length = kForGood;
   }
 
-  // Such links are good, so the trouble need not end.
+  // NAT and TCP-only links count as good, so the fault may be permanent.
   void ShapeLasting(Trouble* trouble) {
     const bool is_nat = trouble->kind != Kind::kTcp;
     const int who = In(0, is_nat ? 3 : 2);
@@ -204,7 +204,7 @@ class Generator {
     if (is_wave) trouble->at = In(10, 30);
   }
 
-  // For the property "damping": at first one host is sick, and nothing else happens.
+  // For the property "damping": the scenario begins with one unstable host, and no other fault.
   void BeginWithASickHost() {
     Trouble trouble{
         .kind = Kind::kLoss, .at = 10, .length = 60, .how = In(70, 85), .hosts = OneHost()};
@@ -223,7 +223,7 @@ class Generator {
   History history_;
   std::vector<int> all_;
   std::vector<int> rack_;
-  int unlucky_ = 0;  // a third of the troubles of one host meet here
+  int unlucky_ = 0;  // the target of a third of the single-host faults
   int gone_ = 0;
 };
 

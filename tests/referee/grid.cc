@@ -17,7 +17,7 @@ constexpr int kFirstAt = 10;
 constexpr int kForgetAfter = 60;
 constexpr int kOverlaps = 5;
 
-// The lengths: within the tolerance, long enough for a verdict, and long enough to be forgotten.
+// The lengths: within the tolerance, long enough to be marked failed, and to be forgotten.
 // clang-format off
 constexpr const char* kOfOneHost[] = {
     "cut len=3", "cut len=12", "cut len=12 times=2 gap=10", "cut len=80", "cut how=1 len=3",
@@ -38,7 +38,7 @@ constexpr const char* kOfSeveralHosts[] = {
     "churn len=3 how=4"};
 // clang-format on
 
-// Each trouble of one host comes twice: for n3, and for n1, which is in the rack and a seed.
+// Each single-host fault appears twice: for n3, and for n1, which is a seed and in the rack.
 const std::vector<Trouble>& Shapes() {
   static const std::vector<Trouble> shapes = [] {
     std::vector<Trouble> all;
@@ -57,8 +57,8 @@ const std::vector<Trouble>& Shapes() {
   return shapes;
 }
 
-// The next trouble can begin with this one, in its midst, just before or after its end, or when the
-// cluster has recovered. None if that is no new time.
+// Returns when the next fault begins: with the earlier one, halfway through it, just before or
+// after its end, or after recovery. Returns nullopt if a lower `overlap` already covers that time.
 std::optional<int> NextStart(const Trouble& earlier, int overlap) {
   const int length = earlier.length == kForGood ? 12 : earlier.length;
   const int span = length + (length + earlier.gap) * (earlier.times - 1);
@@ -67,7 +67,8 @@ std::optional<int> NextStart(const Trouble& earlier, int overlap) {
   return earlier.at + offsets[overlap];
 }
 
-// If troubles of single hosts are all there is, n1 and n3 can change places.
+// With only single-host faults, n1 and n3 are interchangeable, so a scenario that starts with n1
+// duplicates another.
 bool IsMirrored(const std::vector<Trouble>& troubles) {
   return troubles[0].hosts.size() == 1 && troubles[0].hosts[0] == 0 &&
          std::ranges::all_of(troubles, [](const Trouble& each) { return each.hosts.size() == 1; });

@@ -55,7 +55,7 @@ void GroundTruth::OnStart(int host) {
   OnMove(host);
 }
 
-// Links to an address that is new are new, too.
+// After an address change, the host's links must become good again from the start.
 void GroundTruth::OnMove(int host) {
   for (std::vector<Link>& links : links_) links[host].is_good = false;
   if (host >= members_) return;
@@ -118,7 +118,7 @@ void GroundTruth::UpdateLinksTo(int subject) {
     if (is_good && !link.is_good) link.good_since = Now();
     link.is_good = is_good;
   }
-  // A host is sick if it loses packets, or if it twice has no good link to anybody.
+  // A host is unstable if it loses packets, or if it has no good link twice within kRelapse.
   Host& truth = hosts_[subject];
   const bool is_troubled = !IsStopped(subject) && !has_good_link;
   const bool was_damped = truth.spells >= 2 && truth.is_troubled;
@@ -127,8 +127,8 @@ void GroundTruth::UpdateLinksTo(int subject) {
     ++truth.spells;
   }
   if (truth.losses > 0 && is_troubled) truth.spells = std::max(truth.spells, 2);
-  // Another probation can only begin after the one before has ended. That can be before the host
-  // has noticed this trouble.
+  // A new probation begins only after the previous one has ended, which can be before the host
+  // notices this fault.
   if (truth.spells >= 2 && is_troubled && !was_damped && Now() + kUnaware >= truth.damped_until)
     ++truth.probations;
   truth.is_troubled = is_troubled;

@@ -23,7 +23,7 @@ void ListPropertyChecker::OnEvent(int observer, int subject, const core::Event& 
   if (event.type == core::EventType::kMemberReturned) ++pairs_[observer][subject].returns;
   const GroundTruth::Link& link = truth_.link(observer, subject);
   if (event.type != core::EventType::kMemberFailed || !link.is_good) return;
-  // A sick host may be kept out only by members that have lately missed it themselves.
+  // Only members that recently lost contact with an unstable host may keep it on probation.
   const GroundTruth::Host& host = truth_.host(subject);
   const bool has_missed_it =
       link.good_since > 0 && truth_.Now() < host.damped_until + bounds_.in_flight;

@@ -35,12 +35,12 @@ constexpr int kUsage = 2;
 constexpr size_t kSeedsShown = 6;
 
 struct Request {
-  std::vector<int> seeds = {1, 200};  // the first, and the last if it differs
+  std::vector<int> seeds = {1, 200};  // the first seed, optionally followed by the last
   std::string history;
   std::string minimise;
   std::vector<std::string> only;
   std::vector<std::string> without;
-  int grid = 0;  // troubles in each history; 0: seeds
+  int grid = 0;  // the number of faults in each grid scenario; 0: use seeds
   int every = 1;
   unsigned jobs = std::max(1u, std::thread::hardware_concurrency());
   bool is_wide = false;
@@ -52,7 +52,7 @@ struct Request {
 
 thread_local std::string playing;
 
-// The core has crashed. Say where, so that it can be repeated.
+// Prints the scenario that crashed, so that it can be reproduced.
 void OnCrash(int number) {
   std::ignore = write(STDERR_FILENO, playing.data(), playing.size());
   std::signal(number, SIG_DFL);
@@ -82,7 +82,7 @@ int ShowOne(History history, const Request& request) {
   return findings.all().empty() ? 0 : kWrong;
 }
 
-// What the threads of a sweep have found.
+// Collects the violations that the threads of a sweep find.
 class Tally {
  public:
   explicit Tally(bool lists) : lists_(lists) {}

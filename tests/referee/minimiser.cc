@@ -11,7 +11,7 @@ namespace {
 constexpr int kTriesMax = 200;
 constexpr int kMembersMin = 3;
 
-// Unchanged if a trouble needs this host.
+// Returns the scenario without `host`, or unchanged if a fault requires that host.
 History WithoutHost(const History& history, int host) {
   History less = history;
   --less.members;
@@ -25,7 +25,7 @@ History WithoutHost(const History& history, int host) {
   return less;
 }
 
-// Each differs from the history in one step. The largest steps come first.
+// Returns the variants that are one step simpler than `history`, with the largest steps first.
 std::vector<History> Simpler(const History& history) {
   std::vector<History> all;
   const auto copy = [&]() -> History& { return all.emplace_back(history); };

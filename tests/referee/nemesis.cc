@@ -9,7 +9,7 @@ namespace {
 
 constexpr int kNobody = -1;
 constexpr int kLeaveTakes = 6;           // seconds, at most
-constexpr int kSpareAddresses = 20'000;  // from this number on
+constexpr int kSpareAddresses = 20'000;  // the first index of the unused addresses
 constexpr size_t kMembersOnDisk = 64;
 
 }  // namespace
@@ -204,7 +204,7 @@ bool Nemesis::Stop(int host, bool loses_power) {
 
 void Nemesis::Start(int host, const Address& address) {
   if (!truth_.IsStopped(host)) return;
-  // The agent knows by the wall clock how old its saved tombstones are.
+  // Age the saved tombstones by the downtime, as the agent does with the wall clock.
   const auto off_for = static_cast<uint32_t>(truth_.Now() - truth_.host(host).ended_at);
   for (wire::Update& member : cluster_.disk(host).members) {
     if (member.state >= wire::State::kFailed) member.age_s += off_for;

@@ -20,7 +20,7 @@
 namespace muster::referee {
 namespace {
 
-// Members send events from then on, and until so long after the last trouble.
+// Members send events from kEventsFrom seconds until kEventsAfter seconds after the last fault.
 constexpr int kEventsFrom = 5;
 constexpr int kEventsAfter = 10;
 
@@ -53,7 +53,7 @@ wire::Update LongDead(int number, Rng& rng) {
   return dead;
 }
 
-// The wiring of one run.
+// Connects the cluster, the fault injector and the checkers for one scenario.
 class Match {
  public:
   Match(const History& history, const PlayOptions& options)
@@ -69,7 +69,7 @@ class Match {
       MUSTER_CHECK(cluster_.Join(host, {sim::DefaultAddress(0)}).ok());
     }
     const auto is_over = [&](double now) {
-      // A host that stays alone for good may always be kept out.
+      // The wait is capped, because a permanently isolated host may stay on probation forever.
       const double damped_until =
           std::min<double>(truth_.DampedUntil(), end + calm + 2 * kProbation);
       return now >= std::max(end + calm, damped_until + calm / 2);
@@ -112,7 +112,7 @@ class Match {
     }
   }
 
-  // Returns when the last one ends.
+  // Schedules all faults, and returns when the last one ends.
   int PlanTroubles() {
     int end = 0;
     for (const Trouble& trouble : history_.troubles) {

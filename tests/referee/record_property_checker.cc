@@ -34,17 +34,17 @@ RecordPropertyChecker::RecordPropertyChecker(const History& history, sim::Cluste
 
 void RecordPropertyChecker::ChangeSome(int tick) {
   for (int host = 0; host < truth_.members() && history_.has_changes != 0; ++host) {
-    // As for events, the draws of one host and tick depend on no others.
+    // Each host and tick has its own generator, so that minimising a scenario keeps its changes.
     Rng rng(
         ~(static_cast<uint64_t>(history_.seed) << 32 | static_cast<uint64_t>(tick * 64 + host)));
     if (!rng.Chance(1, kTicksBetweenChanges)) continue;
     if (!truth_.Runs(host) || truth_.host(host).is_leaving) continue;
     const std::string value = absl::StrCat(tick);
     if (rng.Chance(1, 2)) {
-      wire::Tags tags = cluster_.config(host).tags;  // it keeps its zone
+      wire::Tags tags = cluster_.config(host).tags;  // keeps the zone tag
       std::erase_if(tags, [](const auto& tag) { return tag.first == "v"; });
       tags.emplace(tags.begin(), "v", value);
-      // It is refused on a host that has no incarnation left. Then the old tags stay true.
+      // This fails if the host has used up its incarnation numbers. The old tags then remain valid.
       cluster_.SetTags(host, std::move(tags)).IgnoreError();
     } else {
       // A change of the last line travels as a patch.
@@ -87,7 +87,7 @@ void RecordPropertyChecker::Judge() {
     NoteTruth(subject,
               {config.address.ToString(), TextOf(config.tags), cluster_.disk(subject).services});
     for (int observer = 0; observer < truth_.members(); ++observer) {
-      // If it is not shown as alive, that is another finding.
+      // A member that is not shown as up is reported by the list checker instead.
       if (observer == subject || !truth_.link(observer, subject).is_good) continue;
       if (!truth_.Runs(observer) || !lists_.entry(observer, subject).IsUp()) continue;
       for (size_t i = 0; i < kFields; ++i) {

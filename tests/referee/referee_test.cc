@@ -13,7 +13,7 @@
 namespace muster::referee {
 namespace {
 
-// The same troubles with other random draws, and with each trouble a second earlier and later.
+// Returns variants of a scenario: adjacent seeds, and each fault a second earlier or later.
 std::vector<History> Neighbours(const History& history) {
   std::vector<History> all;
   for (const int step : {-1, 1}) {
@@ -286,7 +286,7 @@ TEST(HistoryText, WrongWordsAreNamed) {
   EXPECT_EQ(error("n=4; cut at=1 hosts=5"), "'cut' needs at least 1 hosts, of 1 to 4");
 }
 
-// A seed in a report means nothing if the seeds change their meaning.
+// Seeds in bug reports are useful only while each seed keeps generating the same scenario.
 TEST(Generator, ASeedKeepsItsHistory) {
   EXPECT_EQ(
       ToText(Generate(3)),

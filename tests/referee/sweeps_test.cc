@@ -21,13 +21,13 @@ namespace {
 const bool kIsLong = std::getenv("LONG_SWEEPS") != nullptr;
 const int kSeeds = kIsLong ? 1000 : 160;
 const int kWideSeeds = kIsLong ? 300 : 50;
-// For each of the three. README.md says how it follows from the rates. It never grows.
+// How many scenarios may fail in each of the three tests (README.md). Never raise it.
 const int kMostWrong = kIsLong ? 6 : 2;
 
-// New seeds for each new core, so that no rule can be made to fit them. The same program plays the
-// same seeds, so a result can be repeated.
+// Derives the seeds from the test binary, so that results are repeatable, but the core cannot be
+// tuned to a fixed set.
 int FirstFreshSeed() {
-  constexpr int kFirst = 1'000'000;  // people use those below
+  constexpr int kFirst = 1'000'000;  // lower seeds are for manual runs
   constexpr size_t kChoices = 1'000'000'000;
   std::ostringstream program;
   program << std::ifstream("/proc/self/exe", std::ios::binary).rdbuf();
@@ -35,7 +35,7 @@ int FirstFreshSeed() {
   return kFirst + static_cast<int>(std::hash<std::string_view>()(program.view()) % kChoices);
 }
 
-// Prints each wrong history, and counts them.
+// Prints each failing scenario, and returns their number.
 int WrongAmongFresh(decltype(Generate) generate, int count) {
   const int first = FirstFreshSeed();
   std::cout << "seeds " << first << " to " << first + count - 1 << "\n" << std::flush;
@@ -60,7 +60,7 @@ TEST(FreshSeeds, FewWithNatsAreWrong) {
   EXPECT_LE(WrongAmongFresh(GenerateNat, kWideSeeds), kMostWrong);
 }
 
-// Plays one place in `every`, and returns how many histories those were.
+// Plays every `every`-th scenario of the grid, and returns how many were played.
 int PlayGrid(int troubles, int every) {
   int played = 0;
   for (int64_t place = 0; place < GridSize(troubles); place += every) {

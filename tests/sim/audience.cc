@@ -43,7 +43,7 @@ void Audience::OnReport(int host, const core::EventReport& report) {
   const UserEvent* event = report.event.get();
   Seen& seen = seen_[{host, cluster_.HostOf(event != nullptr ? event->sender : report.sender)}];
   const uint64_t number = event != nullptr ? event->sequence.number : report.last.number;
-  // After a crash, a host gets again what it had not written. The checkers find other repetitions.
+  // After a crash, a host receives its unsaved events again. The checkers detect other duplicates.
   if (number <= seen.last) return;
   if (report.kind == Kind::kGap) seen.in_gaps += number - seen.last;
   if (event != nullptr) {

@@ -1,6 +1,6 @@
 // The initial synchronization after a full restart, in clusters where every host lacks a link to
-// some other host. All hosts must become whole, and none may do so before it has all data.
-// The variable LINK_SEEDS sets the number of seeds.
+// some other host. All hosts must finish it ("become whole"), and none before it has all data. The
+// variable LINK_SEEDS sets the number of seeds.
 
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A sender offers many times its share of the history, as fast as the cluster takes it.
+// A sender submits many times its quota of the event history, as fast as the cluster accepts it.
 
 #include "src/sim/bursts.h"
 
@@ -16,7 +16,7 @@ namespace {
 
 class BurstsTest : public ::testing::Test {
  protected:
-  static constexpr size_t kShare = 512;  // of one sender, in the history of most tests
+  static constexpr size_t kShare = 512;  // one sender's quota of events in most tests
   static constexpr size_t kDefaultShare = EventDisk::Limits().events_max / 4;
 
   int Add(int members, size_t share = kShare) {
@@ -33,7 +33,7 @@ class BurstsTest : public ::testing::Test {
   void Burst(int host, size_t events) {
     cluster_.bursts().Send(host, audience_.Next(host, events));
   }
-  // Sends them now. False if one is refused.
+  // Sends the events immediately. Returns false if one is rejected.
   bool SendNow(int host, size_t events) {
     return cluster_.events().SendAll(host, audience_.Next(host, events)).back().status.ok();
   }
@@ -47,7 +47,7 @@ class BurstsTest : public ::testing::Test {
     RecordProperty("ms", static_cast<int>((cluster_.now() - from).millis()));
     return has_ended;
   }
-  // What running hosts lack after this time, at the latest.
+  // Waits at most `limit` for delivery, and returns the events that running hosts still lack.
   std::string MissingAfter(Duration limit) {
     Ends(limit);
     return audience_.Missing();
@@ -129,7 +129,7 @@ TEST_F(BurstsTest, AMemberThatIsBehindHoldsTheSenderToOneShareIn10Seconds) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
 }
 
-// Together, their shares are more than the whole history.
+// Together, the five senders' quotas exceed the size of the history.
 TEST_F(BurstsTest, FiveSendersNeitherStarveAQuietOneNorPushOutItsEvents) {
   constexpr int kQuiet = 5;
   const int late = Add(8);
@@ -210,7 +210,7 @@ TEST_F(BurstsTest, AllGetEachEventAt20PerCentLoss) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(9)), "") << "before any event is 10 s old";
 }
 
-// Several members pass bundles on to it. Together they would fill a queue of 2 s.
+// Several members relay bundles to the slow host, together enough to fill a queue of 2 s.
 TEST_F(BurstsTest, AThinLineWithAShortQueueInALargerClusterCausesNoSuspicion) {
   const LinkRate thin = {250'000, 25'000};
   cluster_.network().SetHostRate(Add(24, kDefaultShare), thin, thin);

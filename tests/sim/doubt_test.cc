@@ -1,4 +1,4 @@
-// The table of src/manual/doubts.md, row by row: what n1 says when the others go away.
+// Tests each row of the table in src/manual/doubts.md: what n1 reports when the other hosts fail.
 
 #include <algorithm>
 #include <cstddef>
@@ -28,13 +28,13 @@ class Scene {
     began_ = cluster.now();
   }
 
-  // Of the hosts from `first` on, `refusing` lose their agent, and the rest their power.
+  // Stops the hosts from `first` on. The first `refusing` of them crash; the others lose power.
   void Lose(int first, int refusing) {
     for (int host = first; host < size_; ++host) {
       host - first < refusing ? cluster.faults().Crash(host) : cluster.faults().PowerOff(host);
     }
   }
-  // Runs until so many hundredths of the tolerance have passed since the fault.
+  // Runs until `percent` % of the tolerance has passed since the fault.
   void At(int percent) {
     cluster.RunFor(began_ + n1().options().tolerance * percent / 100 - cluster.now());
   }

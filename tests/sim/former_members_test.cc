@@ -1,4 +1,4 @@
-// Whether lost and removed members are listed after wrong clocks and downtime.
+// Tests whether failed and removed members are listed after clock errors and downtime.
 
 #include <string>
 

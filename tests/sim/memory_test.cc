@@ -1,6 +1,5 @@
-// 10,000 simulated members that start together fit into 8 GiB: 145 KB for each member, and 70 bytes
-// for each pair. A node that asks all of them stays within its stated memory.
-// Counts the bytes that operator new has given out.
+// Checks that 10,000 simulated members that start together fit into 8 GiB (145 KB per member and 70
+// bytes per pair), and that a node that queries them all stays within its documented memory.
 
 #include <malloc.h>
 
@@ -36,14 +35,14 @@ namespace {
 int64_t g_bytes = 0;
 int64_t g_peak_bytes = 0;
 
-// With the word that malloc keeps before each block.
+// Includes the size word that malloc stores before each block.
 int64_t BytesAt(void* memory) {
   return static_cast<int64_t>(malloc_usable_size(memory) + sizeof(size_t));
 }
 
-// The blocks that the process of one host has allocated. They count until anybody frees them.
+// Tracks the blocks that one simulated host allocates, until any host frees them.
 class HostHeap;
-HostHeap* g_host_heap = nullptr;  // null while it changes, since it allocates too
+HostHeap* g_host_heap = nullptr;  // null during its own updates, which allocate too
 
 class HostHeap {
  public:
@@ -111,8 +110,8 @@ constexpr int64_t kBytesPerPair = 70;
 constexpr int64_t kMany = 10'000;
 static_assert((kBytesPerMember + kBytesPerPair * kMany) * kMany <= int64_t{8} << 30);
 
-// The parts of a node that grow with the cluster, at their worst: the node has learnt of all
-// members, but has shown none to its users, and told none to others.
+// The parts of a node that grow with the cluster, in the worst case: the node knows all members,
+// but has neither shown them to users nor gossiped about them.
 struct Learner {
   explicit Learner(core::RecordPool* pool)
       : table(pool, kMany, 1),
@@ -134,7 +133,7 @@ struct Learner {
 
 TEST(MemoryTest, APairOfMembersAtItsWorst) {
   core::RecordPool pool;
-  const Learner first(&pool);  // pays for the records and claims, which all share
+  const Learner first(&pool);  // allocates the records and updates that all nodes share
   const int64_t before = g_bytes;
   const Learner second(&pool);
   ASSERT_EQ(second.shown.held(), size_t{kMany - 1});
@@ -175,8 +174,8 @@ TEST(MemoryTest, AFrameThatHasArrivedTakesNoRoom) {
   EXPECT_LE(g_bytes - before, 100);
 }
 
-// Host 0 asks 10,000 others. These are whole nodes, but full tables would take gigabytes. So each
-// knows only host 0, and does not learn more: its timers stand still, and streams do not connect.
+// Host 0 queries 10,000 real nodes. Full member tables would take gigabytes, so each knows only
+// host 0. None learns more, because its timers are stopped and TCP is blocked.
 class QueryMemoryTest : public ::testing::Test {
  protected:
   // The figures of src/core/asking/QUERIES.md.
@@ -184,7 +183,7 @@ class QueryMemoryTest : public ::testing::Test {
   static constexpr int64_t kPerLongAnswer = 200;
   static constexpr int64_t kPerLateResult = 600;
   static constexpr int64_t kLongAnswers = core::asking::kLongAnswersBytesMax;
-  // The datagrams of one call, and one answer on its way to the host.
+  // The datagrams of one call into the node, and one response that is being delivered.
   static constexpr int64_t kBuffers = 256 * int64_t{1'024};
 
   static ClusterConfig Config() {
@@ -222,7 +221,7 @@ class QueryMemoryTest : public ::testing::Test {
 
   Cluster cluster_{Config()};
   int64_t peak_ = 0;
-  int64_t left_ = 0;  // after the end
+  int64_t left_ = 0;  // bytes still allocated after the query
 };
 
 TEST_F(QueryMemoryTest, TenThousandMembersAnswer) {

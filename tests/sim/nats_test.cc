@@ -10,10 +10,10 @@
 namespace muster::sim {
 namespace {
 
-// The parameter is the key; 0: none.
+// The parameter selects the encryption key; 0 disables encryption.
 class BehindNats : public ::testing::TestWithParam<uint8_t> {
  protected:
-  static constexpr int kMany = 40;  // most pairs do not probe each other
+  static constexpr int kMany = 40;  // so many that most pairs do not probe each other
 
   BehindNats() : cluster_(Config()) {}
 
@@ -41,7 +41,7 @@ class BehindNats : public ::testing::TestWithParam<uint8_t> {
     }
   }
 
-  // The first host changes a tag twice a second. It must fail, and stay out.
+  // The first host changes a tag twice a second, but must be declared failed and stay failed.
   void ExpectToStayOut() {
     for (int i = 0; i < 100; ++i) {
       ASSERT_TRUE(cluster_.SetTags(0, {{"load", std::to_string(i)}}).ok());

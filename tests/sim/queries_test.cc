@@ -1,4 +1,4 @@
-// Queries of users: src/core/asking/QUERIES.md. QueryChecker watches each of these tests.
+// Tests user queries (src/core/asking/QUERIES.md). QueryChecker verifies each of these tests.
 
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +37,7 @@ class QueriesTest : public ::testing::Test {
     }
   }
 
-  // A new cluster. Even seeds run sealed.
+  // Creates a new cluster, which is encrypted if the seed is even.
   void Add(int members, uint64_t seed = 1, const NetworkConfig& network = {}) {
     ExpectNoViolation();
     ClusterConfig config;
@@ -48,7 +48,7 @@ class QueriesTest : public ::testing::Test {
     cluster_ = std::make_unique<Cluster>(config);
     for (int host = 0; host < members; ++host) cluster_->AddHost("n" + std::to_string(host + 1));
   }
-  // Members have measured some round trips when it returns.
+  // Starts the cluster, and waits until the members have measured some round trips.
   void Start() {
     cluster_->StartTogether();
     Pass(5'000);
@@ -79,7 +79,7 @@ class QueriesTest : public ::testing::Test {
     int to;
     std::string bytes;
   };
-  // From now on, `tapped_` gets the datagrams of the asking guests. Only without a key.
+  // Records all further query datagrams in `tapped_`. This works only without encryption.
   void Tap() {
     cluster_->network().SetFilter([this](int from, int to, Transports way, std::string_view bytes) {
       wire::Packet packet;
@@ -180,7 +180,7 @@ TEST_F(QueriesTest, EachMemberIsAccountedFor) {
 TEST_F(QueriesTest, AMemberThatIsRolledBackGetsNoMorePieces) {
   Add(kMembers);
   Start();
-  // Its batches wait in line while it restarts.
+  // The delay keeps a member's fragments queued while that member restarts.
   cluster_->network().SetHostDelay(0, Duration::Millis(20), Duration());
   Pass(20'000);
   QuerySpec order = Sizes(kLongest, 0);

@@ -1,4 +1,4 @@
-// Each rule on queries, in a world where it holds and one where it is broken.
+// Tests each rule of QueryChecker with input that satisfies it, and with input that violates it.
 
 #include "src/sim/query_checker.h"
 
@@ -53,7 +53,7 @@ class QueryCheckerTest : public ::testing::Test {
     }
     return names;
   }
-  // The same for a new query with this result.
+  // Begins a new query, reports this result, and returns the broken rules.
   std::string BrokenBy(QueryStatus status, const QueryChecker::Standing& standing,
                        TimePoint local = kNow) {
     Begin();
@@ -87,7 +87,7 @@ TEST_F(QueryCheckerTest, OneWrongByteIsNoticed) {
   ++answer.data.back();
   Result(answer);
   EXPECT_EQ(Broken(), "query-bytes");
-  EXPECT_EQ(BrokenBy(QueryStatus::kAnswered, kWell), "query-bytes");  // it has said nothing
+  EXPECT_EQ(BrokenBy(QueryStatus::kAnswered, kWell), "query-bytes");  // the member never responded
 }
 
 TEST_F(QueryCheckerTest, OneResultForEachMemberThenOneEnd) {

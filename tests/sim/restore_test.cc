@@ -1,4 +1,4 @@
-// A disk goes back in time: src/core/events/RESTORES.md.
+// Tests hosts whose disk is restored from a backup (src/core/events/RESTORES.md).
 
 #include <string>
 #include <utility>
@@ -15,7 +15,7 @@ class RestoreTest : public ::testing::Test {
   using Texts = std::vector<std::string>;
   static constexpr int kRestored = 0;
 
-  // Three hosts know the event "old". Then the first one is copied, and starts again.
+  // Three hosts have the event "old". Then the first one is stopped, backed up and restarted.
   RestoreTest() {
     for (int host = 0; host < 3; ++host) {
       cluster_.AddHost("n" + std::to_string(host + 1));
@@ -36,7 +36,7 @@ class RestoreTest : public ::testing::Test {
     Pass(1);
     return sent.ToString();
   }
-  // It starts without a network.
+  // Restores the first host from the backup, and starts it partitioned from the others.
   void Restore() {
     cluster_.faults().PowerOff(kRestored);
     cluster_.disk(kRestored) = copy_;

@@ -1,4 +1,4 @@
-// Fifty changes a second hold up no repair, and leave no claim without evidence.
+// Fifty changes per second must not delay anti-entropy, or make members report stale data.
 
 #include <cstdint>
 #include <string>
@@ -12,7 +12,7 @@ namespace {
 class SteadyChanges : public ::testing::TestWithParam<uint64_t> {
  protected:
   static constexpr int kSize = 16;
-  static constexpr int kQuiet = 2;  // so many hosts change nothing by themselves
+  static constexpr int kQuiet = 2;  // the number of hosts that make no regular changes
 
   SteadyChanges() : cluster_(Config()) {
     for (int host = 0; host < kSize; ++host) Add();

@@ -1,4 +1,4 @@
-// The queries of a swarm run.
+// Generates the queries of the randomized simulation (swarm.cc).
 
 #include <utility>
 

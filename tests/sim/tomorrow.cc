@@ -12,9 +12,9 @@
 namespace muster::sim {
 namespace {
 
-constexpr uint8_t kUnknownNumber = 77;                      // of a type, or of a guest
+constexpr uint8_t kUnknownNumber = 77;                      // an unused type or guest number
 constexpr std::string_view kUnknownField = "\xf8\x07\x01";  // field 127, a varint
-// Datagrams up to this size have room for additions, and for a seal.
+// Datagrams up to this size have room for the additions and the encryption overhead.
 constexpr size_t kRoomyBytes = 1'000;
 
 void ChangeReasons(std::vector<wire::Update>* updates) {

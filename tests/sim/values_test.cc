@@ -46,7 +46,7 @@ class ValuesTest : public ::testing::Test {
     }
     (void)cluster_.network().Partition({{host}, others});
   }
-  // Hosts forget each other after some days, so they join again.
+  // Also joins the hosts again, because they forget each other after some days.
   void Recover() {
     cluster_.network().HealAll();
     for (int host = 0; host < hosts_; ++host) {

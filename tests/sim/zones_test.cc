@@ -31,7 +31,7 @@ class ZonesTest : public ::testing::Test {
     }
     cluster_.network().SetLinks(kOneWay);
   }
-  // Members have measured their round trips when it returns.
+  // Starts the cluster, and waits until the members have measured their round trips.
   void Start() {
     cluster_.StartTogether();
     cluster_.RunFor(Duration::Seconds(10));
@@ -50,12 +50,12 @@ class ZonesTest : public ::testing::Test {
       cluster_.bursts().Send(host, audience_.Next(host, 100));
     }
   }
-  // What running hosts lack after this time, at the latest.
+  // Waits at most `limit` for delivery, and returns the events that running hosts still lack.
   std::string MissingAfter(Duration limit) {
     cluster_.RunUntil([this] { return audience_.IsAtTheEnd(); }, limit);
     return audience_.Missing();
   }
-  // The bytes that cross the links while this time passes.
+  // Runs for `span`, and returns the bytes sent between zones during that time.
   int64_t Crossing(Duration span) {
     const uint64_t before = cluster_.network().counts().bytes_between_zones;
     cluster_.RunFor(span);
@@ -69,7 +69,7 @@ class ZonesTest : public ::testing::Test {
 
 TEST_F(ZonesTest, AnEventOfOneKiBCrossesWithAtMost30KB) {
   constexpr int kMoments = 10;
-  // Repairs are over by then. It is no multiple of the period, so the moments differ.
+  // Long enough for repairs, and not a multiple of the probe period, so that the timing varies.
   constexpr Duration kEach = Duration::Millis(2'430);
   Add(300);
   Start();

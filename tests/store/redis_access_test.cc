@@ -201,7 +201,7 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
       url({dead->port(), frozen.port(), foreign->port(), wrong->port(), good->port()}));
   session_.ExpectWorks(store, 1);
   EXPECT_TRUE(HasRow(master, 1));
-  // Both connections are kept: only this question adds one.
+  // The store reuses both of its connections, so only this INFO command adds one.
   const auto connections = [&good] {
     const std::string info = good->Command({"INFO", "stats"}).value();
     return std::stoi(info.substr(info.find(':', info.find("total_connections_received")) + 1));
@@ -224,7 +224,7 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
   EXPECT_FALSE(session_.Scan(store).ok()) << "no sentinel confirms the master";
 }
 
-// Together they take longer than an operation with one host may.
+// Together, their timeouts exceed the time limit of an operation with a single host.
 TIMING_TEST_F(RedisAccess, SilentSentinelsAndAFrozenMasterHaveTheirOwnTime, contract::kStoreStall) {
   session_.RunClocks();
   const Server master = Start({});

@@ -22,7 +22,7 @@ struct Outcome {
   std::string output;
 };
 
-// Runs a timing test with invented stalls. Its first `failing` attempts fail in another thread.
+// Runs a timing test with simulated stalls. Its first `failing` attempts fail in another thread.
 Outcome RunWithStalls(const std::vector<int>& stalls_ms, size_t failing) {
   Outcome outcome;
   const auto attempt = [&] {

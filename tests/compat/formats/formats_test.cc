@@ -13,7 +13,7 @@ struct Line {
   std::string record, verb, name, value;
 };
 
-// The lines of all records that begin with this verb.
+// Returns the lines that begin with `verb` in each tests/compat/*/formats.txt.
 std::vector<Line> Recorded(std::string_view verb) {
   std::vector<Line> lines;
   for (const auto& folder : std::filesystem::directory_iterator("tests/compat")) {

@@ -1,4 +1,4 @@
-// What members send each other.
+// Samples of the messages that members exchange.
 
 #include "src/core/events/messages.h"
 
@@ -41,7 +41,7 @@ Message Sample(const Value& value, Write write, Read read) {
 
 // ---- Seals ----
 
-// A host whose random bytes all equal its number, so that its streams are the same in each run.
+// A host whose random bytes all equal its number, so that its encrypted output is reproducible.
 struct Host {
   explicit Host(char number)
       : key(seal::HostKey::FromSeed(seal::Secret(std::string(seal::kKeyBytes, number)))) {

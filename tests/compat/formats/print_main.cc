@@ -1,4 +1,4 @@
-// Prints formats.txt of a record.
+// Prints the formats.txt that records this version's formats in tests/compat.
 
 #include <iostream>
 

@@ -1,4 +1,4 @@
-// What all members must compute alike.
+// Samples of the computations that must give the same result on all members.
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"

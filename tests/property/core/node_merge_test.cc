@@ -1,5 +1,5 @@
-// The order of claims does not matter to a whole node either. It also asks before it believes a
-// failure, and knows of leaves that its table does not have.
+// The order of membership updates must not matter to a complete node either, although it verifies
+// failures before accepting them, and remembers leaves that are not in its member table.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

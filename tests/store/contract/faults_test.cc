@@ -13,15 +13,15 @@
 #include "tests/store/contract/contract.h"
 #include "tests/store/servers/impostor.h"
 
-// Each fault ends an operation in time, with a telling code. The next operation after the fault
-// works.
+// Each fault must end an operation in time, with a specific error code. The next operation after
+// the fault must succeed.
 
 namespace muster::store::contract {
 namespace {
 
 using absl::StatusCode;
 
-// Errors name the path of a file. The caller adds the URL of a server.
+// An error must name a SQLite file's path, but not a server's URL, which the caller adds.
 bool NamesOnlyAFile(const std::string& text, const PresenceStore& store) {
   const std::string url = store.shown();
   return absl::StrContains(text, url.substr(url.find(':') + 1)) == url.starts_with("sqlite:");
@@ -62,12 +62,12 @@ TIMING_TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn, kStoreS
   place_->Thaw();
   EXPECT_GE(took, PresenceStore::kOperationBudget - Duration::Millis(100));
   EXPECT_LE(took, PresenceStore::kOperationBudget + Duration::Seconds(1));
-  // Roomy, for machines that do much else; the benchmark measures it.
+  // The limit is generous, for busy machines. The benchmark measures the exact value.
   EXPECT_LT(longest, Duration::Millis(250));
   const std::string text =
       ExpectError(ended.value_or(absl::OkStatus()), StatusCode::kDeadlineExceeded);
   EXPECT_TRUE(NamesOnlyAFile(text, *store)) << text;
-  // A disk first has to finish the operation that it held up.
+  // Retry, because a disk must first finish the blocked operation.
   EXPECT_TRUE(session_->loop().RunUntil([&] { return session_->Scan(store).ok(); }));
   session_->ExpectWorks(store);
 }
@@ -77,7 +77,7 @@ TEST_P(PresenceFaults, AFullStoreIsReadAllTheSame) {
   PresenceStore* store = Open();
   session_->ExpectWorks(store);
   place_->Fill();
-  // Some more rows go into pages that are there already.
+  // Some more rows still fit into pages that are already allocated.
   absl::Status refused;
   for (uint64_t n = 2; n < 2000 && refused.ok(); ++n) {
     refused = session_->Upsert(store, MakeRecord(n)).status();
@@ -110,7 +110,7 @@ TEST_P(ServerFaults, AServerThatDiesAmidAnOperation) {
   session_->ExpectWorks(store);
 }
 
-// The loop need not even have heard of it: the kept connection is found dead by the first command.
+// The event loop may not have seen the close yet, so the first command finds the connection dead.
 TEST_P(ServerFaults, ARestartBetweenTwoOperationsIsNoError) {
   PresenceStore* store = Open();
   for (int i = 0; i < 5; ++i) {
@@ -157,7 +157,7 @@ TEST_P(ServerFaults, AChangedPasswordIsFoundByAStoreThatReadsItsUrlAgain) {
   for (PresenceStore* store : {informed, uninformed}) session_->ExpectWorks(store);
   place_->ChangePassword("pw-4712");
   session_->ExpectWorks(informed);
-  // It stays an error, and ends by itself when the old password holds again.
+  // The error persists until the old password is valid again, and then ends automatically.
   for (int i = 0; i < 2; ++i) {
     ExpectError(session_->Scan(uninformed).status(), StatusCode::kUnauthenticated);
   }

@@ -1,4 +1,4 @@
-// A node between members of older and later versions.
+// Tests a node whose peers run older and newer versions.
 
 #include <string>
 
@@ -23,7 +23,7 @@ class NodeVersionsTest : public testing::Test {
     update.attributes->more = more;
     return update;
   }
-  // The later member, as the node tells it to `reader`.
+  // Returns the newer member's record, as the node sends it to `reader`.
   wire::Update PulledBy(uint64_t reader) {
     wire::Packet pull;
     pull.type = wire::PacketType::kPull;

@@ -19,7 +19,8 @@ class OwnNetworkTest : public testing::Test {
 
   OwnNetworkTest() { h_.Meet(8); }
 
-  // Returns how many pings member 1 got. `is_heard`: packets of others arrive all the time.
+  // Runs for `seconds`, and returns how many pings member 1 got. With `is_heard`, packets from
+  // member 2 arrive throughout.
   size_t Live(int seconds, const Answers& answers, bool is_heard = false) {
     size_t pings = 0;
     for (int step = 0; step < seconds * 20; ++step) {
@@ -35,11 +36,11 @@ class OwnNetworkTest : public testing::Test {
     }
     return pings;
   }
-  // Every second ping of these members is answered.
+  // Members 1 to `last` respond to every second ping.
   Answers Half(uint64_t last) {
     return [this, last](uint64_t member) { return member <= last && ++asked_[member] % 2 == 0; };
   }
-  // A host with a good link is neither lossy nor mute.
+  // Returns whether the host has a good link, and reports no connectivity problem.
   bool IsWell() const {
     return !h_.network.is_isolated() && !h_.network.is_deaf() &&
            !h_.network.good_since().is_never() && h_.network.notes() == 0;

@@ -20,7 +20,7 @@ using Kind = QueryReport::Kind;
 using Result = QueryResult::Status;
 
 constexpr Duration kTimeout = Duration::Seconds(5);
-constexpr uint64_t kBoot = 1;  // of all members of the harness
+constexpr uint64_t kBoot = 1;  // the boot time of every member in the harness
 
 class QueriesTest : public ::testing::Test {
  protected:
@@ -66,7 +66,7 @@ class QueriesTest : public ::testing::Test {
     EXPECT_EQ(reports.size(), 1u) << member;
     return reports.empty() ? QueryResult() : reports[0].result;
   }
-  // Asks the members 1 to `last`, and returns what names the query.
+  // Queries members 1 to `last`, and returns the query's reference.
   QueryRef Begin(uint64_t last) {
     Query query{"version", "", {}, kTimeout};
     for (uint64_t n = 1; n <= last; ++n) query.members.push_back(IdOf(n));

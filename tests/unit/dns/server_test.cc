@@ -60,7 +60,7 @@ Bytes Framed(const Bytes& query) {
   return bytes;
 }
 
-// Its socket is connected, so it takes only datagrams that come from the address that it asked.
+// The socket is connected, so it accepts only datagrams from the address that it queried.
 class Client {
  public:
   Client(runtime::Loop* loop, const Address& server, int type)
@@ -125,7 +125,7 @@ class ServerTest : public ::testing::Test {
     table_.services["big"] = Table::Many(4000);
   }
 
-  // The port that is free for TCP can be busy for UDP.
+  // Retries, because a port that is free for TCP can be busy for UDP.
   absl::Status Open(const Address& address = kAnyPort) {
     absl::Status status;
     for (int tries = 0; tries < 10; ++tries) {
@@ -251,7 +251,7 @@ TEST_F(ServerTest, ConnectionsAboveTheLimitWaitAndIdleOnesEnd) {
       first.EndWriting();
     }
     EXPECT_TRUE(first.Receive().empty());
-    if (limits.idle_ms != kLongMs) continue;  // a pause of this test could end the second, too
+    if (limits.idle_ms != kLongMs) continue;  // a stall could time out the second client too
     EXPECT_EQ(Reply(second.Receive()).answers.size(), 3U);
   }
 }

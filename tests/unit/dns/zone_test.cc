@@ -46,7 +46,7 @@ class ZoneTest : public ::testing::Test {
             Transport transport = Transport::kUdp) {
     return Send(QueryFor(labels + ".muster.internal", type, edns_size), transport);
   }
-  // "missing", "empty", or the records. Only the first two must have the SOA.
+  // Returns "missing", "empty", or the records. Checks that only the first two have an SOA record.
   std::string Outcome(const std::string& labels, size_t type = ns_t_a) {
     const Reply reply = Ask(labels, type);
     EXPECT_EQ(reply.authorities.size(), reply.answers.empty() ? 1U : 0U) << labels;
@@ -220,7 +220,7 @@ TEST_F(ZoneTest, Detail7TheWholeOfferedSizeIsUsed) {
 TEST_F(ZoneTest, Detail8ACutIsTheSameEachTimeAndDiffersBetweenHosts) {
   for (const size_t type : {ns_t_a, ns_t_srv}) {
     std::vector<Instance>& web = table_.services["web"] = Table::Many(120);
-    if (type == ns_t_srv) {  // also among the ports of one host
+    if (type == ns_t_srv) {  // truncation must also vary among the ports of one host
       for (uint16_t i = 0; i < 120; ++i) web[i].address = Address::V4(0x0a000001, i + 1);
     }
     const Texts first = Ask("web.service", type).Sorted();
@@ -417,7 +417,7 @@ TEST_F(ZoneTest, OddQueriesGetTheirErrors) {
   const size_t opt = good.size() - 11;
   const Bytes question(good.begin() + 12, good.end() - 11);
   const Bytes edns(good.end() - 11, good.end());
-  // `good` with one other byte, and more bytes at a place.
+  // Returns `good` with the byte at `at` replaced, and with `more` inserted at `place`.
   const auto with = [&](size_t at, uint8_t byte, size_t place = 0, const Bytes& more = {}) {
     Bytes query = good;
     query[at] = byte;
@@ -472,13 +472,13 @@ TEST_F(ZoneTest, TheLongestQuestionAndReasonLeaveRoomForTheSoa) {
   EXPECT_LE(reply.bytes.size(), 512U);
 }
 
-// Random services and sizes. Reply ends the process if an answer does not parse.
+// Uses random services and sizes. The Reply constructor aborts if a response does not parse.
 TEST_F(ZoneTest, EachCutAnswerParsesIsFullAndHasOnlyTrueRecords) {
   const Texts members = {"", "a", "web-12.example.com", std::string(63, 'm'), "not valid"};
   Rng rng(1);
   for (int round = 0; round < 300; ++round) {
     SCOPED_TRACE(round);
-    const bool is_large = round % 20 == 0;  // beyond the reach of pointers
+    const bool is_large = round % 20 == 0;  // too large for compression pointers to reach
     std::vector<Instance>& web = table_.services["web"] = {};
     std::set<std::string> ips;
     std::set<Address> servers;
@@ -497,7 +497,7 @@ TEST_F(ZoneTest, EachCutAnswerParsesIsFullAndHasOnlyTrueRecords) {
       EXPECT_LE(reply.bytes.size(), size);
       EXPECT_EQ(reply.is_cut,
                 reply.answers.size() != (type == ns_t_srv ? servers.size() : ips.size()));
-      // Where pointers end, one more record would make all addresses longer.
+      // At the 16 KiB limit of compression pointers, one more record would enlarge all addresses.
       const bool is_at_the_edge = size > 16'384 && reply.bytes.size() < 24'000;
       EXPECT_TRUE(!reply.is_cut || is_at_the_edge || reply.bytes.size() + 210 > size);
       std::set<std::string> targets;

@@ -159,7 +159,7 @@ TEST(LibraryTest, ALongErrorKeepsItsRemedy) {
 
 TEST(LibraryTest, OneResetReplacesWhatTheProgramHasNotRead) {
   const std::shared_ptr<Node> node = *Node::Open({"name=one", "bind=127.0.0.1:0"});
-  // Too many, and then too large.
+  // Overflow the queue by the number of events, and then by their size.
   for (const auto& [count, bytes] :
        {std::pair<size_t, size_t>{Node::kQueue.count + 1, 1}, {17, Node::kQueue.bytes / 16}}) {
     while (node->Next(0)) continue;

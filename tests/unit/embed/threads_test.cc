@@ -94,7 +94,7 @@ TEST(LibraryThreadsTest, ACloseWakesTheCallsThatWait) {
   caller.join();
 }
 
-// The member ends, its port is free, and the process goes on.
+// After `fault`, the member must stop and release its port, while the process keeps running.
 void ExpectOnlyTheMemberEnds(const std::function<void(RunningMember&)>& fault, const char* text) {
   const TempFolder folder;
   const std::string data_dir = "data-dir=" + folder.path();

@@ -1,5 +1,5 @@
-// libuv closes descriptors by syscall(), which the thread sanitizer does not see. It would take the
-// next use of that number for a race. So the linker sends these calls here.
+// libuv closes descriptors by syscall(), which the thread sanitizer does not see, so it would
+// report the next use of that number as a race. The linker therefore redirects these calls here.
 
 #include <gtest/gtest.h>
 #include <sys/syscall.h>

@@ -12,7 +12,7 @@
 namespace muster::model {
 namespace {
 
-// A valid value for each attribute that is not its default.
+// Returns a valid, non-default value for each attribute.
 Json Examples() {
   return {{"address", "10.1.0.2"},
           {"check", "https:/"},

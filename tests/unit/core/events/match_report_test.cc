@@ -14,7 +14,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-// Both ends omit themselves and each other, so one table can stand for both.
+// A report omits both its sender and its receiver, so one member table can serve as both ends.
 class MatchReportTest : public ::testing::Test {
  protected:
   MatchReportTest() { h_.Meet(100); }
