@@ -72,7 +72,7 @@ testing::AssertionResult Has(const std::string& text, const std::string& part) {
   return testing::AssertionResult(absl::StrContains(text, part)) << part << " in:\n" << text;
 }
 
-TEST_F(Queries, TheyEndWithTheLastResultAndTheExitCodeTellsIt) {
+TEST_F(Queries, AQueryEndsWithItsLastResultAndTheExitCodeReflectsTheResults) {
   const CommandResult all = Run({"query", "version", kNever, "--no-headers"});
   EXPECT_EQ(all.exit_code, 0) << all.err;
   EXPECT_EQ(all.out, "2  n1, n2  answered  1.4\n1  n3      answered  1.3\n");
@@ -92,7 +92,7 @@ TEST_F(Queries, TheyEndWithTheLastResultAndTheExitCodeTellsIt) {
   EXPECT_TRUE(Has(slow.err, "silent: n3"));
 }
 
-TEST_F(Queries, PayloadAndAnswerHave64KiBByteForByte) {
+TEST_F(Queries, PayloadsAndResponsesOf64KiBArriveUnchanged) {
   std::string payload, answer;
   for (size_t i = 0; i < 65'536; ++i) {
     payload += static_cast<char>(i % 251);
@@ -122,7 +122,7 @@ TEST_F(Queries, PayloadAndAnswerHave64KiBByteForByte) {
   EXPECT_TRUE(Has(Run({"query", "blob", kNever}).err, "failed: n1, n2, n3"));
 }
 
-TEST_F(Queries, AQueryIsNoEventAndIsNotStored) {
+TEST_F(Queries, AQueryIsNeitherDeliveredAsAnEventNorStored) {
   const auto reader = Begin(1, {"events", "-o", "jsonl"});
   ASSERT_TRUE(reader->WaitOutput("hello"));
   ASSERT_EQ(Run({"query", "version", "from-a-query", kNever}).exit_code, 0);
@@ -143,7 +143,7 @@ TEST_F(Queries, AQueryIsNoEventAndIsNotStored) {
   EXPECT_EQ(Run({"events", "--type=query"}).exit_code, 2);
 }
 
-TEST_F(Queries, WhatHasComeIsShownWhenTheyEndEarly) {
+TEST_F(Queries, AnInterruptOrAnAgentCrashEndsAQueryAndReportsTheCause) {
   const auto lines = Begin(0, {"query", "slow", kNever, "-o", "jsonl"});
   EXPECT_TRUE(lines->WaitOutput(R"("name":"n1")") && lines->WaitOutput(R"("name":"n2")"));
   const auto table = Begin(0, {"query", "slow", kNever, "--member=n3"});
@@ -163,7 +163,7 @@ TEST_F(Queries, WhatHasComeIsShownWhenTheyEndEarly) {
   EXPECT_EQ(ReadFile(Path("started")).size(), 3u) << "the new run does not take it again";
 }
 
-TIMING_TEST_F(Queries, AFloodLeavesRoomForAllElse, kSuspicionStall) {
+TIMING_TEST_F(Queries, AQueryFloodBlocksNeitherEventsNorOtherCommands, kSuspicionStall) {
   ASSERT_OK(cluster_.WatchAll());
   std::vector<std::unique_ptr<RunningCommand>> flood;
   for (size_t i = 0; i < 24; ++i)
@@ -186,7 +186,7 @@ TIMING_TEST_F(Queries, AFloodLeavesRoomForAllElse, kSuspicionStall) {
   EXPECT_EQ(cluster_.CountEvents("member.suspected"), 0);
 }
 
-TIMING_TEST_F(Queries, TheStatusOfAllNeedsNoHandler, kShortStall) {
+TIMING_TEST_F(Queries, StatusAllNeedsNoHandlerAndNamesMissingMembers, kShortStall) {
   const CommandResult all = Run({"status", "--all", kNever});
   EXPECT_EQ(all.exit_code, 0) << all.err;
   EXPECT_EQ(CountOf(all.out, " alive "), 3u) << all.out;

@@ -89,7 +89,7 @@ class DeadNeighboursTest : public testing::TestWithParam<Link> {
   std::vector<Address> senders_;
 };
 
-TEST_P(DeadNeighboursTest, TheyFillOnlyASmallPartOfTheSendBuffer) {
+TEST_P(DeadNeighboursTest, PacketsForDeadHostsFillLessThanAQuarterOfTheSendBuffer) {
   for (int host = 10; host < 210; ++host) Send(Host(host), 5);
   Send(Host(10), 1000);
   int held = 0;
@@ -119,7 +119,7 @@ TEST_P(DeadNeighboursTest, AHostThatReturnsGetsItsPacketsFromTheUsualAddress) {
   EXPECT_EQ(senders_, std::vector(10, Host(3)));
 }
 
-TEST_P(DeadNeighboursTest, ThePortStaysExclusive) {
+TEST_P(DeadNeighboursTest, SendingToDeadHostsLeavesSoReuseportOff) {
   Send(Host(10), 100);
   int is_shared = 1;
   socklen_t size = sizeof is_shared;
@@ -151,7 +151,7 @@ TEST_P(DeadNeighboursTest, TheNextHopOfARoutedAddressIsItsRouter) {
   }
 }
 
-TEST_P(DeadNeighboursTest, AnInterfaceWithoutNeighboursIsResolved) {
+TEST_P(DeadNeighboursTest, TheLoopbackInterfaceNeedsNoAddressResolution) {
   Send(Host(1), 1);  // through the loopback interface
   EXPECT_FALSE(IsNextHopUnresolved(Host(1), Host(1)));
 }
