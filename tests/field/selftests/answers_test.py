@@ -17,7 +17,7 @@ class AnswersTest(ClusterTest):
         self.live(1)
         self.answers.read(self.a, reading)
 
-    def test_a_short_list_after_a_start_needs_a_warning(self):
+    def test_an_incomplete_list_after_a_start_needs_a_warning(self):
         self.read()
         self.stop(self.a)
         self.start(self.a)
@@ -41,11 +41,11 @@ class AnswersTest(ClusterTest):
         self.crash_after_a_join(10, Mark.BAD_DISK, Mark.NO_WRITES)
         self.assert_broken()
 
-    def test_a_full_disk_does_not_excuse_a_short_list_after_a_crash(self):
+    def test_a_full_disk_does_not_excuse_an_incomplete_list_after_a_crash(self):
         self.crash_after_a_join(4, Mark.BAD_DISK, Mark.FULL_DISK)
         self.assert_broken("unwarned")
 
-    def test_a_value_that_stays_away_needs_a_finding(self):
+    def test_a_status_of_ok_while_a_value_stays_missing_is_a_violation(self):
         self.ledger.sent.append(Sent(self.b, 1, VALUE, self.time, "key", "id2:1-1", self.time))
         for _ in range(30):
             self.read(warned=frozenset([VALUES]), says_ok=False)

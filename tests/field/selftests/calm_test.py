@@ -41,7 +41,7 @@ class CalmTest(ClusterTest):
         event = {"type": "gap", "from": {"id": "id1"}, "first": first, "last": last}
         self.ledger.received[self.b, HANDLER].append(Received(event, self.time, self.time))
 
-    def test_all_is_well(self) -> None:
+    def test_a_converged_cluster_has_no_violation(self) -> None:
         self.deliver(self.send())
         self.assert_broken()
 
@@ -51,28 +51,28 @@ class CalmTest(ClusterTest):
         for rule in convergence_checks.RULES:
             self.assertIn(f'assert_broken("{rule.name}")', text)
 
-    def test_a_list_is_wrong(self) -> None:
+    def test_a_wrong_member_status_is_a_violation(self) -> None:
         self.show(self.a, self.b, status="suspect")
         self.live(1)
         self.assert_broken("end lists")
 
-    def test_a_former_self_stays_failed(self) -> None:
+    def test_a_replaced_member_id_that_stays_failed_is_a_violation(self) -> None:
         for status, broken in (("left", []), ("failed", ["end lists"])):
             self.shown[self.a] = {**self.shown[self.a],
                                   "former": Row("n2", status, self.b.ip)}
             self.live(1)
             self.assert_broken(*broken)
 
-    def test_an_event_is_lost(self) -> None:
+    def test_a_lost_event_is_a_violation(self) -> None:
         self.send()
         self.assert_broken("4 events")
 
-    def test_a_handler_without_descriptors_is_still_owed_its_events(self) -> None:
+    def test_file_descriptor_exhaustion_does_not_excuse_a_lost_event(self) -> None:
         self.b.mark(Mark.STARVED)
         self.send()
         self.assert_broken("4 events")
 
-    def test_a_full_disk_owes_a_gap_that_covers_the_event(self) -> None:
+    def test_an_event_lost_on_a_full_disk_needs_a_gap_that_covers_it(self) -> None:
         self.b.mark(Mark.BAD_DISK)
         self.b.mark(Mark.FULL_DISK)
         self.send()
@@ -81,14 +81,14 @@ class CalmTest(ClusterTest):
         self.deliver_gap("1-1", "1-1")
         self.assert_broken()
 
-    def test_an_unconfirmed_event_is_owed_once_a_member_has_it(self) -> None:
+    def test_an_unconfirmed_event_must_reach_all_members_once_one_has_it(self) -> None:
         sent = self.send()
         sent.confirmed = NEVER
         self.assert_broken()
         self.deliver(sent, (self.c, READER))
         self.assert_broken("4 events")
 
-    def test_a_kill_during_a_stall_may_take_only_what_had_a_warning(self) -> None:
+    def test_a_kill_during_a_disk_stall_may_lose_only_sends_that_warned(self) -> None:
         for stall in Mark.BAD_DISK, Mark.SLOW_SYNCS:
             self.a.mark(stall)
         event, value = self.send(), self.send(VALUE, "k")
@@ -111,36 +111,36 @@ class CalmTest(ClusterTest):
         self.a.mark(Mark.DELAYED)
         self.assert_broken()
 
-    def test_a_new_folder_is_owed_no_earlier_events(self) -> None:
+    def test_a_new_data_directory_need_not_receive_earlier_events(self) -> None:
         self.send()
         self.ledger.owed_since[self.b] = self.time + 1
         self.assert_broken()
 
-    def test_a_power_cut_may_take_two_seconds(self) -> None:
+    def test_a_power_failure_may_lose_recent_events_and_values(self) -> None:
         self.send()
         self.send(VALUE, "k")
         self.time += 0.9
         self.a.mark(Mark.POWER_CUT)
         self.assert_broken()
 
-    def test_a_power_cut_takes_an_older_event(self) -> None:
+    def test_a_power_failure_must_not_lose_an_event_older_than_2_seconds(self) -> None:
         self.send()
         self.time += 2.1
         self.a.mark(Mark.POWER_CUT)
         self.assert_broken("power cut")
 
-    def test_a_power_cut_takes_an_older_value(self) -> None:
+    def test_a_power_failure_must_not_lose_a_value_older_than_2_seconds(self) -> None:
         self.send(VALUE, "k")
         self.time += 2.1
         self.a.mark(Mark.POWER_CUT)
         self.assert_broken("power cut")
 
-    def test_a_gap_without_a_loss(self) -> None:
+    def test_a_gap_without_a_loss_is_a_violation(self) -> None:
         self.send()
         self.deliver_gap("1-1", "1-1")
         self.assert_broken("needless gap")
 
-    def test_an_event_comes_again_only_after_an_interruption(self) -> None:
+    def test_an_event_may_be_redelivered_only_after_an_interruption(self) -> None:
         sent = self.send()
         self.deliver(sent)
         self.deliver(sent)
@@ -150,26 +150,26 @@ class CalmTest(ClusterTest):
         self.deliver(sent, place="2-1")
         self.assert_broken("once")
 
-    def test_events_change_their_order(self) -> None:
+    def test_reordered_events_are_a_violation(self) -> None:
         first, second = self.send(), self.send()
         self.deliver(second)
         self.deliver(first)
         self.assert_broken("order")
 
-    def test_values_differ(self) -> None:
+    def test_retained_values_that_differ_between_hosts_are_a_violation(self) -> None:
         self.surveys[self.c].values = {"shared": 7}
         self.assert_broken("4 values")
 
-    def test_a_value_of_another_cluster_spreads(self) -> None:
+    def test_a_retained_value_from_another_cluster_is_a_violation(self) -> None:
         for survey in self.surveys.values():
             survey.values = {"shared": FOREIGN}
         self.assert_broken("foreign")
 
-    def test_a_value_is_lost(self) -> None:
+    def test_a_lost_retained_value_is_a_violation(self) -> None:
         self.send(VALUE, "k")
         self.assert_broken("done")
 
-    def test_a_tag_is_lost_unless_a_restore_takes_it(self) -> None:
+    def test_a_lost_tag_is_a_violation_unless_an_older_backup_was_restored(self) -> None:
         self.ledger.changes[self.a, "tag"].append(Change("1", 10, 11))
         self.assert_broken("done")
         self.ledger.replace_folder(self.a, copied_at=20)
@@ -177,7 +177,7 @@ class CalmTest(ClusterTest):
         self.ledger.replace_folder(self.a, copied_at=5)
         self.assert_broken()
 
-    def test_an_older_tag_returns(self) -> None:
+    def test_a_tag_that_reverts_to_an_older_value_is_a_violation(self) -> None:
         self.ledger.changes[self.a, "tag"] += [Change("1", 10, 11), Change("2", 12, 13)]
         for value, broken in (("2", []), ("1", ["done"])):
             for host in self.truth.hosts():
@@ -186,38 +186,38 @@ class CalmTest(ClusterTest):
             self.live(1)
             self.assert_broken(*broken)
 
-    def test_an_old_key_stays(self) -> None:
+    def test_a_leftover_encryption_key_is_a_violation(self) -> None:
         self.surveys[self.b].keys = "on", 2
         self.assert_broken("keys")
 
-    def test_a_server_is_missing(self) -> None:
+    def test_an_instance_missing_from_a_feed_is_a_violation(self) -> None:
         self.surveys[self.b].web = {"feed": set()}
         self.assert_broken("services")
 
-    def test_a_name_is_missing(self) -> None:
+    def test_a_member_missing_from_dns_is_a_violation(self) -> None:
         self.surveys[self.b].nodes = {}
         self.assert_broken("dns")
 
-    def test_a_key_has_two_owners(self) -> None:
+    def test_a_shard_key_with_two_owners_is_a_violation(self) -> None:
         self.surveys[self.b].owners = {"a": "n3"}
         self.assert_broken("owner")
 
-    def test_a_row_is_missing(self) -> None:
+    def test_a_missing_datastore_record_is_a_violation(self) -> None:
         self.surveys[self.a].presence = {}
         self.assert_broken("presence")
 
-    def test_a_member_does_not_answer_a_query(self) -> None:
+    def test_a_member_that_does_not_respond_to_a_query_is_a_violation(self) -> None:
         self.surveys[self.a].query_results = ["answered", "answered", "silent"]
         self.assert_broken("queries")
 
-    def test_a_query_runs_twice(self) -> None:
+    def test_a_query_that_runs_twice_is_a_violation(self) -> None:
         self.surveys[self.a].queries_run = ["7", "8", "7"]
         self.assert_broken("query once")
 
-    def test_an_alarm_stays(self) -> None:
+    def test_an_alarm_that_remains_after_recovery_is_a_violation(self) -> None:
         self.surveys[self.a].alarm = "cut off"
         self.assert_broken("false alarm")
 
-    def test_a_finding_of_doctor_stays(self) -> None:
+    def test_a_doctor_finding_that_remains_after_recovery_is_a_violation(self) -> None:
         self.surveys[self.a].doctor = ["disk: full"]
         self.assert_broken("false alarm")

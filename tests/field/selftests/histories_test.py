@@ -37,13 +37,13 @@ def in_turn(letters: Iterable[str]) -> Play:
 
 
 class TextTest(unittest.TestCase):
-    def test_each_history_is_one_line_that_reads_back(self) -> None:
+    def test_each_scenario_prints_as_one_line_that_parses_back(self) -> None:
         for seed in SEEDS:
             history = generate(seed, KINDS)
             self.assertNotIn("\n", str(history))
             self.assertEqual(parse(str(history), KINDS), history)
 
-    def test_what_is_left_out_has_its_default(self) -> None:
+    def test_omitted_fields_get_their_defaults(self) -> None:
         self.assertEqual(str(parse("; cut at=3 hosts=1;", KINDS)),
                          "seed=0 n=3 join=list key=0 forget=0 keep=0 work=1; "
                          "cut at=3 len=0 hosts=1 how=all")
@@ -72,24 +72,24 @@ class TextTest(unittest.TestCase):
 
 
 class GeneratorTest(unittest.TestCase):
-    def test_a_seed_is_one_history(self) -> None:
+    def test_the_seed_determines_the_scenario(self) -> None:
         self.assertEqual(generate(7, KINDS), generate(7, dict(reversed(KINDS.items()))))
         self.assertNotEqual(generate(7, KINDS).steps, generate(8, KINDS).steps)
 
-    def test_seeds_draw_every_kind(self) -> None:
+    def test_the_seeds_generate_every_kind_of_fault(self) -> None:
         self.assertEqual({step.kind for seed in SEEDS for step in generate(seed, KINDS).steps},
                          set(KINDS))
 
-    def test_each_kind_can_be_drawn_alone(self) -> None:
+    def test_each_kind_of_fault_can_be_generated_alone(self) -> None:
         for name, kind in KINDS.items():
             self.assertEqual({step.kind for step in generate(1, {name: kind}).steps}, {name})
 
-    def test_common_histories_have_only_common_steps(self) -> None:
+    def test_common_scenarios_contain_only_common_faults(self) -> None:
         for seed in SEEDS:
             history = generate(seed, KINDS, is_common=True)
             self.assertTrue(all(KINDS[step.kind].is_common for step in history.steps), history)
 
-    def test_the_wave_has_every_kind_and_is_short(self) -> None:
+    def test_the_ci_scenarios_cover_every_kind_of_fault_and_are_short(self) -> None:
         wave = command.read_wave()
         self.assertEqual({step.kind for each in wave for step in each.steps}, set(KINDS))
         for history in wave:
@@ -121,23 +121,23 @@ class MinimiserTest(unittest.TestCase):
         return playing(lambda history: (plays.setdefault(history, list(letters))
                                         or [self.letter(history)]).pop())
 
-    def test_it_keeps_only_what_is_needed(self) -> None:
+    def test_minimizing_keeps_only_what_causes_the_violation(self) -> None:
         self.assert_small(playing(self.letter))
 
-    def test_void_plays_are_no_tries(self) -> None:
+    def test_inconclusive_runs_do_not_count_as_attempts(self) -> None:
         self.assert_small(self.with_first_plays("vvv"))
 
-    def test_a_fault_need_not_show_at_each_play(self) -> None:
+    def test_minimizing_works_if_a_violation_does_not_show_in_every_run(self) -> None:
         self.assert_small(self.with_first_plays("r"))
 
-    def test_another_property_does_not_count(self) -> None:
+    def test_minimizing_ignores_violations_of_another_property(self) -> None:
         self.assert_small(playing(lambda history: self.letter(history).replace("r", "o")))
 
-    def test_a_history_that_is_never_wrong(self) -> None:
+    def test_a_scenario_that_never_fails_cannot_be_minimized(self) -> None:
         for letter in "rv":
             self.assertIsNone(minimise(self.LARGE, LATE, KINDS, playing(lambda _: letter)))
 
-    def test_the_smallest_history_stays(self) -> None:
+    def test_a_minimal_scenario_is_returned_unchanged(self) -> None:
         small = parse(self.SMALL, KINDS)
         self.assertEqual(minimise(small, LATE, KINDS, playing(self.letter)), small)
 
@@ -153,38 +153,38 @@ class VerdictsTest(unittest.TestCase):
             return verdicts.of_wave([History(seed) for seed in range(count)],
                                     lambda histories, _: play(histories))
 
-    def test_a_crash_is_not_void(self) -> None:
+    def test_a_crash_fails_the_run_instead_of_being_inconclusive(self) -> None:
         self.assertIs(outcome("b").verdict(), Verdict.BROKEN)
         self.assertEqual(self.counts(verdicts.of_run([*map(outcome, "rb")])), "1 passed, 1 failed")
         self.assertEqual(self.counts(self.wave(2, "rb")), "1 passed, 1 failed")
         self.assertEqual(self.counts(self.wave(1, "wrbr")), "0 passed, 1 failed")
 
-    def test_a_void_history_neither_passes_nor_fails(self) -> None:
+    def test_an_inconclusive_scenario_neither_passes_nor_fails(self) -> None:
         summary = verdicts.of_run([*map(outcome, "rrwv")])
         self.assertEqual(self.counts(summary), "2 passed, 1 failed")
 
-    def test_too_many_void_histories_prove_nothing(self) -> None:
+    def test_too_many_inconclusive_scenarios_fail_the_run(self) -> None:
         summary = verdicts.of_run([*map(outcome, "rss")])
         self.assertIn("proves nothing", str(summary.lines))
         self.assertEqual(self.counts(summary), "1 passed, 1 failed")
 
-    def test_the_wave_replays_a_void_history(self) -> None:
+    def test_an_inconclusive_ci_scenario_is_retried(self) -> None:
         self.assertEqual(self.counts(self.wave(2, "svrsr")), "2 passed, 0 failed")
         self.assertEqual([line for line in self.printed.getvalue().splitlines() if line], [
             f"RETRY wave seed={seed}: the machine stalled for 3.0 s (attempt {attempt} of 3)"
             for seed, attempt in ((0, 2), (1, 2), (1, 3))])
 
-    def test_a_third_stall_fails_the_wave_and_blames_the_machine(self) -> None:
+    def test_a_third_stall_fails_the_scenario_and_blames_the_machine(self) -> None:
         summary = self.wave(3, "rrsvs")
         self.assertIn("the machine stalled during all 3 attempts", str(summary.lines))
         self.assertEqual(self.counts(summary), "2 passed, 1 failed")
 
-    def test_an_event_that_is_lost_only_in_the_first_run_fails_the_wave(self) -> None:
+    def test_an_event_lost_only_in_the_first_run_fails_the_scenario(self) -> None:
         summary = self.wave(1, "lrrr")
         self.assertEqual(self.counts(summary), "0 passed, 1 failed")
         self.assertNotIn("RETRY", str(summary.lines))
 
-    def test_an_event_that_is_lost_only_in_a_replay_fails_the_wave(self) -> None:
+    def test_an_event_lost_only_in_a_replay_fails_the_scenario(self) -> None:
         for letters in ("wrrl", "wwwl", "wvrrl", "sl"):
             self.assertIn("an event is lost", self.wave(1, letters).cases[0][1])
 
@@ -198,7 +198,7 @@ class VerdictsTest(unittest.TestCase):
                 self.assertIn("it is unsafe", summary.cases[0][1])
                 self.assertEqual(self.counts(verdicts.of_run([found])), "0 passed, 1 failed")
 
-    def test_a_loss_at_a_power_cut_is_final_unless_a_stall_has_delayed_the_sync(self) -> None:
+    def test_a_loss_at_a_power_failure_is_final_unless_the_machine_stalled(self) -> None:
         lost = Outcome("", {"power cut": ["an event is lost"]})
         self.assertIs(lost.verdict(), Verdict.WRONG)
         self.assertFalse(lost.is_only_late())
@@ -210,15 +210,15 @@ class VerdictsTest(unittest.TestCase):
             f"RETRY wave seed=0: [2 lists] it is wrong (attempt {attempt} of 4)"
             for attempt in (2, 3, 4)])
 
-    def test_a_confirmed_finding_fails_the_wave(self) -> None:
+    def test_a_missed_deadline_that_replays_confirm_fails_the_scenario(self) -> None:
         for letters in ("wwrw", "vwwwr", "wvvrww"):
             self.assertEqual(self.counts(self.wave(1, letters)), "0 passed, 1 failed")
 
-    def test_an_unconfirmed_finding_is_printed(self) -> None:
+    def test_a_missed_deadline_that_replays_do_not_confirm_is_only_printed(self) -> None:
         for letters in ("wrrr", "wrwr", "woor", "wvvrrr"):
             summary = self.wave(1, letters)
             self.assertIn("it is wrong", str(summary.lines))
             self.assertEqual(self.counts(summary), "1 passed, 0 failed")
 
-    def test_a_finding_whose_replays_are_void_does_not_pass(self) -> None:
+    def test_a_missed_deadline_with_only_inconclusive_replays_fails(self) -> None:
         self.assertEqual(self.counts(self.wave(3, "rrw" + "v" * 9)), "2 passed, 1 failed")

@@ -12,32 +12,32 @@ class ListsTest(ClusterTest):
         self.live(1)
         self.show(self.a, self.b, status="alive", reason="")
 
-    def test_true_lists_are_right(self) -> None:
+    def test_correct_member_lists_cause_no_violation(self) -> None:
         self.live(200)
         self.assert_broken()
 
-    def test_a_healthy_host_is_failed(self) -> None:
+    def test_marking_a_healthy_host_failed_is_a_violation(self) -> None:
         self.fail_for_a_second()
         self.assert_broken("1 neighbours", "2 lists")
 
-    def test_a_failure_may_come_just_after_a_long_silence(self) -> None:
+    def test_a_host_may_be_marked_failed_just_after_a_long_outage(self) -> None:
         self.cut_off(self.b, 6)
         self.live(9)
         self.fail_for_a_second()
         self.assert_broken()
 
-    def test_a_failure_comes_too_long_after_a_silence(self) -> None:
+    def test_marking_a_host_failed_long_after_its_outage_is_a_violation(self) -> None:
         self.cut_off(self.b, 6)
         self.live(12)
         self.fail_for_a_second()
         self.assert_broken("1 neighbours")
 
-    def test_a_short_silence_is_not_forgiven(self) -> None:
+    def test_marking_a_host_failed_after_a_short_outage_is_a_violation(self) -> None:
         self.cut_off(self.b, 2)
         self.fail_for_a_second()
         self.assert_broken("silences")
 
-    def test_an_early_failure_is_wrong_only_if_the_host_answers_in_time(self) -> None:
+    def test_an_early_failure_is_a_violation_only_if_the_outage_is_short(self) -> None:
         for seconds, broken in ((10, []), (1, ["silences"])):
             self.b.is_plugged = False
             self.fail_for_a_second()
@@ -45,14 +45,14 @@ class ListsTest(ClusterTest):
             self.live(30)
             self.assert_broken(*broken)
 
-    def test_news_may_arrive_before_its_source_is_read(self) -> None:
+    def test_an_update_may_be_seen_on_a_peer_before_it_is_seen_on_its_source(self) -> None:
         self.a.mark(Mark.RESTART)
         self.live(10)
         self.show(self.a, self.b, tags={"tag": "1"})
         self.live(1)
         self.assert_broken()
 
-    def test_a_host_does_not_return(self) -> None:
+    def test_a_recovered_host_that_stays_failed_is_a_violation(self) -> None:
         self.cut_off(self.b, 6)
         self.show(self.a, self.b, status="failed")
         self.live(20)
@@ -60,7 +60,7 @@ class ListsTest(ClusterTest):
         self.live(2)
         self.assert_broken("2 lists")
 
-    def test_a_lossy_host_may_stay_out_for_its_probation(self) -> None:
+    def test_a_lossy_host_may_stay_failed_only_during_its_probation(self) -> None:
         self.b.mark(Mark.LOSSY)
         self.cut_off(self.b, 6)
         self.show(self.a, self.b, status="failed", reason="lossy")
@@ -69,7 +69,7 @@ class ListsTest(ClusterTest):
         self.live(20)
         self.assert_broken("2 lists")
 
-    def test_a_host_that_is_cut_off_twice_may_stay_out(self) -> None:
+    def test_a_host_that_was_isolated_twice_may_stay_failed_as_flapping(self) -> None:
         self.cut_off(self.b, 6)
         self.live(5)
         self.cut_off(self.b, 6)
@@ -77,39 +77,39 @@ class ListsTest(ClusterTest):
         self.live(40)
         self.assert_broken()
 
-    def test_a_reason_without_a_cause_is_no_excuse(self) -> None:
+    def test_the_reason_flapping_does_not_excuse_a_host_with_one_outage(self) -> None:
         self.cut_off(self.b, 6)
         self.show(self.a, self.b, status="failed", reason="flapping")
         self.live(25)
         self.assert_broken("2 lists")
 
-    def test_a_cause_without_a_reason_is_no_excuse(self) -> None:
+    def test_a_lossy_host_may_stay_failed_only_with_a_probation_reason(self) -> None:
         self.b.mark(Mark.LOSSY)
         self.cut_off(self.b, 6)
         self.show(self.a, self.b, status="failed", reason="host unreachable")
         self.live(25)
         self.assert_broken("2 lists")
 
-    def test_an_old_address_stays(self) -> None:
+    def test_an_outdated_address_is_a_violation(self) -> None:
         self.show(self.a, self.b, ip="10.9.0.99")
         self.live(1)
         self.assert_broken("2 lists")
 
-    def test_a_tag_does_not_spread(self) -> None:
+    def test_a_tag_that_does_not_propagate_is_a_violation(self) -> None:
         self.show(self.b, self.b, tags={"tag": "1"})
         self.live(20)
         self.assert_broken()
         self.live(3)
         self.assert_broken("2 lists")
 
-    def test_a_stopped_host_stays_up(self) -> None:
+    def test_a_stopped_host_that_stays_alive_is_a_violation(self) -> None:
         self.stop(self.b)
         self.live(20)
         self.assert_broken()
         self.live(2)
         self.assert_broken("2 lists")
 
-    def test_an_absence_does_not_end(self) -> None:
+    def test_a_host_that_stays_away_past_its_announced_time_is_a_violation(self) -> None:
         self.b.away_until = self.time + 10
         self.show(self.a, self.b, status="away")
         self.live(29)
@@ -127,15 +127,15 @@ class ListsTest(ClusterTest):
         self.show(self.a, self.b, status="failed")
         self.live(1)
 
-    def test_left_becomes_failed(self) -> None:
+    def test_a_change_from_left_to_failed_is_a_violation(self) -> None:
         self.leave_and_fail(runs_again=False)
         self.assert_broken("3 left")
 
-    def test_a_new_run_may_fail(self) -> None:
+    def test_a_member_that_left_may_fail_after_it_has_started_again(self) -> None:
         self.leave_and_fail(runs_again=True)
         self.assert_broken()
 
-    def test_a_goodbye_is_ignored(self) -> None:
+    def test_marking_a_host_failed_after_a_graceful_leave_is_a_violation(self) -> None:
         self.views.record_goodbye(self.b, self.views.listeners(self.b),
                                   Goodbye("leave", self.time, NEVER))
         self.stop(self.b)
@@ -143,7 +143,7 @@ class ListsTest(ClusterTest):
         self.fail_for_a_second()
         self.assert_broken("goodbye")
 
-    def test_a_flapping_host_returns_twice(self) -> None:
+    def test_a_flapping_host_that_is_readmitted_twice_is_a_violation(self) -> None:
         self.b.mark(Mark.TROUBLE)
         for broken in ([], ["6 damping"]):
             self.b.mark(Mark.FLAPPING)
@@ -160,21 +160,21 @@ class ListsTest(ClusterTest):
         self.assertTrue(self.judge.owes_warning(self.a))
         self.judge.judge_warning(self.a, alarm, self.shown[self.a])
 
-    def test_a_wrong_list_has_no_warning(self) -> None:
+    def test_a_wrong_list_without_a_warning_violates_two_properties(self) -> None:
         self.stay_wrong("")
         self.assert_broken("2 lists", "5 warnings")
 
-    def test_a_wrong_list_has_a_warning(self) -> None:
+    def test_a_wrong_list_with_a_warning_violates_only_the_list_property(self) -> None:
         self.stay_wrong("1 of 2 peers agree")
         self.assert_broken("2 lists")
 
-    def test_an_agent_does_not_answer(self) -> None:
+    def test_an_agent_that_stays_unresponsive_is_a_violation(self) -> None:
         for seconds, broken in ((5, []), (2, ["answers"])):
             self.time += seconds
             self.judge.no_answer(self.a, "timed out")
             self.assert_broken(*broken)
 
-    def test_an_answer_from_before_a_pause_does_not_count(self) -> None:
+    def test_a_response_from_before_a_pause_does_not_count(self) -> None:
         changes = self.a.changes
         self.a.become(State.DOWN)
         self.a.become(State.UNSURE)
@@ -182,7 +182,7 @@ class ListsTest(ClusterTest):
 
 
 class HostsTest(ClusterTest):
-    def test_exits_of_an_agent(self) -> None:
+    def test_an_unexpected_exit_or_a_fatal_signal_of_an_agent_is_a_violation(self) -> None:
         self.assertFalse(judge_exit(self.a, 0, True, ""))
         self.assertTrue(judge_exit(self.a, 0, False, ""))
         self.assertTrue(judge_exit(self.a, -11, True, ""))
@@ -203,13 +203,13 @@ class HostsTest(ClusterTest):
         self.a.member_id = ""
         self.assertFalse(judge_exit(self.a, 1, False, ""))
 
-    def test_only_a_reader_without_its_agent_may_end(self) -> None:
+    def test_only_a_reader_whose_agent_has_stopped_may_exit(self) -> None:
         self.assertTrue(judge_other_exit(self.a, "reader", 5, ""))
         self.stop(self.a)
         self.assertFalse(judge_other_exit(self.a, "reader", 5, ""))
         self.assertTrue(judge_other_exit(self.a, "feed", 5, ""))
 
-    def test_a_rotation_must_name_a_host_that_has_left_by_itself(self) -> None:
+    def test_a_key_rotation_must_name_a_host_that_has_shut_down_gracefully(self) -> None:
         row = Row("n2", "left", self.b.ip)
         self.assertTrue(judge_lockout(self.b, row, "n2 has left"))
         self.b.mark(Mark.SHUTDOWN)
