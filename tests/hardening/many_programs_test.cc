@@ -102,7 +102,7 @@ class ManyPrograms : public ::testing::Test {
   e2e::Cluster cluster_;
 };
 
-TIMING_TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut, e2e::kDiskStall) {
+TIMING_TEST_F(ManyPrograms, AThousandLongLivedConnectionsBlockNoCommand, e2e::kDiskStall) {
   ASSERT_NO_FATAL_FAILURE(Start("-Sn 1024"));
   std::deque<ApiClient> waits, streams, holds;
   const absl::StatusOr<nlohmann::json> services = agent().Get("/v1/services?name=db");

@@ -62,7 +62,7 @@ class ForgedSources : public ::testing::TestWithParam<uint8_t> {
 };
 
 // The stolen datagrams were never delivered, so they authenticate and are not detected as replays.
-TEST_P(ForgedSources, TrueDatagramsFromAFalseSourceBringNoEventAndAreNotAmplified) {
+TEST_P(ForgedSources, ValidDatagramsFromASpoofedSourceDeliverNoEventAndAreNotAmplified) {
   is_stealing_ = true;
   SendValue();
   cluster_.RunFor(Duration::Seconds(2));
@@ -75,7 +75,7 @@ TEST_P(ForgedSources, TrueDatagramsFromAFalseSourceBringNoEventAndAreNotAmplifie
   EXPECT_LE(reflected_, forged_);
 }
 
-TEST_P(ForgedSources, GuessedProofsTakeNoSourceAndCauseFewConnections) {
+TEST_P(ForgedSources, GuessedChallengeResponsesGetNoReplyAndCauseFewTcpFrames) {
   const uint64_t frames = cluster_.node(kAgent).stats().frames_out;
   wire::Codec codec("default");
   for (uint32_t guess = 1; guess <= 4000; ++guess) {
