@@ -117,7 +117,7 @@ class CrashReportTest(unittest.TestCase):
             with self.subTest(line), self.assertRaises(agents.SafetyFailure):
                 agents.check_for_crash("n1", 0, f"started\n{line}\n")
 
-    def test_a_kill_and_an_error_are_no_crash(self) -> None:
+    def test_sigkill_and_an_error_message_do_not_count_as_a_crash(self) -> None:
         self.assertIsNone(agents.check_for_crash("n1", -signal.SIGKILL, "error: no agent"))
 
 
@@ -130,7 +130,7 @@ class MeterTest(unittest.TestCase):
         self.addCleanup(meter.stop)
         agents.wait_for(lambda: meter.longest() < 0.1)
 
-    def test_waits_for_a_cpu_add_up_until_the_process_runs_again(self) -> None:
+    def test_run_queue_delays_add_up_until_the_process_runs_again(self) -> None:
         def longest(totals: Iterable[float]) -> float:
             meter = timing.StallMeter(lambda: [1], period=1)
             for total in totals:
@@ -141,13 +141,13 @@ class MeterTest(unittest.TestCase):
         self.assertEqual(longest([50, 50.25, 50.5, 50.75]), 0.25)
         self.assertEqual(longest([50, 51, 52, 52, 53]), 2)
 
-    def test_it_finds_the_children_of_children(self) -> None:
+    def test_descendants_include_grandchildren(self) -> None:
         with subprocess.Popen(["sh", "-c", "sh -c 'echo $$; read line'; true"],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
             assert shell.stdout
             self.assertIn(int(shell.stdout.readline()), timing.descendants(os.getpid()))
 
-    def test_a_script_that_was_stopped_runs_again(self) -> None:
+    def test_a_script_that_failed_after_a_sigstop_is_retried(self) -> None:
         script = """if True:
             import os, signal
             from tests.harness import timing
