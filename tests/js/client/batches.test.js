@@ -84,14 +84,14 @@ test('a batch has at most 1,000 events and 400 KiB', async () => {
   }
 });
 
-test('a large retained value travels alone, in its place', async () => {
+test('a large retained value is sent in its own request, in order', async () => {
   const options = { key: 'k', retain: true };
   await Promise.all([...send('abc', { c: options }), muster.send('L', 'x'.repeat(70_000), options),
     ...send('de')]);
   assert.deepEqual(requests(), ['a', 'bc', 'L', 'de']);
 });
 
-test('an event is sent as it was at the call', async () => {
+test('changing a payload buffer after the call does not change the event', async () => {
   const bytes = new Uint8Array([255]);
   const calls = [muster.send('a'), muster.send('b', bytes)];
   bytes[0] = 0;
@@ -99,21 +99,21 @@ test('an event is sent as it was at the call', async () => {
   assert.equal(agent.log[1].payload_base64, '/w==');
 });
 
-test('a refused event fails only its own call', async () => {
+test('a rejected event fails only its own call', async () => {
   refuseOnce('c', [413, {}, { code: 'too_large' }]);
   assert.deepEqual(await outcomes(send('abcde', { all: RETRY })),
     ['ok', 'ok', 'too_large', 'ok', 'ok']);
   assert.deepEqual(requests(), ['a', 'bcde', 'de']);
 });
 
-test('so does an event that spoils the whole request', async () => {
+test('an event that invalidates the whole batch fails only its own call', async () => {
   const calls = [...send('ab'), muster.send(7), muster.send('x', 1n), ...send('c')];
   assert.deepEqual(await outcomes(calls), ['ok', 'ok', 'bad_request', 'TypeError', 'ok']);
   await Promise.all(send('def'));
   assert.deepEqual(requests(), ['a', 'b7c', 'b', '7', 'c', 'd', 'ef']);
 });
 
-test('after a partial answer, only the rest is sent again, before later calls', async () => {
+test('after a partial response, only the rest is resent, before later calls', async () => {
   refuseOnce('c', BUSY);
   const later = [];
   muster = new Muster(agent.path, { onRetry: () => later.push(...send('e', { e: RETRY })) });
@@ -128,7 +128,7 @@ test('a busy agent fails only the calls without `retry`', async () => {
   assert.equal(taken(), 'abd');
 });
 
-test('after a lost answer, only calls with `retry` are sent again', async () => {
+test('after a lost response, only calls with `retry` are resent', async () => {
   agent.delay = ({ response }) => agent.requests.length === 2 && response.destroy();
   assert.deepEqual(await outcomes(send('abcd', { c: RETRY, d: WAIT })),
     ['ok', 'lost', 'ok', 'unreachable']);
@@ -146,7 +146,7 @@ test('without an agent, calls with `retry` keep their order, and others fail', a
   assert.equal(taken(), 'abcd');
 });
 
-test('a call without `retry` does not wait for the pause of an earlier call', async () => {
+test('a call without `retry` does not wait for the backoff of an earlier call', async () => {
   refuseOnce('a', [429, { 'retry-after': '3600' }, { code: 'busy' }]);
   const first = send('a', { a: RETRY });
   await until('the refusal', () => retries.length > 0);
@@ -154,7 +154,7 @@ test('a call without `retry` does not wait for the pause of an earlier call', as
   assert.equal(taken(), 'ab');
 });
 
-test('a silent agent fails all calls after one timeout', async () => {
+test('an unresponsive agent fails all calls after one timeout', async () => {
   let opened = 0;
   muster = new Client('silent', async () => {
     opened += 1;
@@ -169,7 +169,7 @@ test('an error of `onRetry` ends the calls that wait', async () => {
   assert.deepEqual(await outcomes(send('ab', { all: RETRY })), ['RangeError', 'RangeError']);
 });
 
-test('a signal ends only its own calls, wherever they are', async () => {
+test('an abort signal cancels only its own calls, whether queued or sent', async () => {
   const [queued, sent, kept] = [1, 2, 3].map(() => new AbortController());
   agent.delay = () => agent.requests.length === 2 && sent.abort();
   const calls = outcomes(send('abcde', { b: queued, c: sent, all: kept }));
@@ -181,13 +181,13 @@ test('a signal ends only its own calls, wherever they are', async () => {
   assert.deepEqual(getEventListeners(kept.signal, 'abort'), []);
 });
 
-test('a request whose calls are all cancelled does not hold later calls', async () => {
+test('a request whose calls are all canceled does not block later calls', async () => {
   const stop = new AbortController();
   agent.delay = ({ body }) => body.name === 'a' && (stop.abort(), NEVER);
   assert.deepEqual(await outcomes(send('ab', { a: stop })), ['AbortError', 'ok']);
 });
 
-test('calls with `wait` keep their places, and their receipts hold no later call', async () => {
+test('calls with `wait` stay in order, and their receipts block no later call', async () => {
   let confirm;
   const receipts = new Promise((resolve) => { confirm = resolve; });
   agent.delay = ({ body }) => body.wait && receipts;
@@ -198,7 +198,7 @@ test('calls with `wait` keep their places, and their receipts hold no later call
   await Promise.all(calls);
 });
 
-test('the agent gets more turns to read a long call with `wait`', async () => {
+test('a large call with `wait` adds a round trip before the next call', async () => {
   const stop = new AbortController();
   agent.delay = ({ body }) => body.wait && NEVER;
   const long = outcomes([muster.send('A', 'x'.repeat(10_000), { ...WAIT, signal: stop.signal })]);
@@ -208,13 +208,13 @@ test('the agent gets more turns to read a long call with `wait`', async () => {
   assert.equal(requests().at(-1), 'b');
 });
 
-test('no call overtakes a call with `wait` that was refused', async () => {
+test('no call overtakes a rejected call with `wait` that is retried', async () => {
   refuseOnce('A', BUSY);
   await Promise.all(send('Ab', { A: { ...WAIT, ...RETRY }, b: RETRY }));
   assert.equal(taken(), 'Ab');
 });
 
-test('where the arrival of a request cannot be seen, receipts hold no later call', async () => {
+test('receipts block no later call if the transport cannot confirm a write', async () => {
   const stop = new AbortController();
   const paths = [];
   muster = new Client('far', (path, { body, signal }) => new Promise((resolve, reject) => {
@@ -241,7 +241,7 @@ test('an older agent gets single requests in order, and batches after its upgrad
   assert.deepEqual(requests(), ['a', 'bc', 'b', 'c', 'd', 'e', 'f', 'g', 'hi']);
 });
 
-test('an answer without ids is no success', async () => {
+test('a response without event ids does not count as success', async () => {
   agent.delay = () => agent.requests.length === 1 && agent.refusals.push([200, {}, 'a page']);
   assert.deepEqual(await outcomes(send('abcd', { b: RETRY, d: RETRY })),
     ['ok', 'ok', 'lost', 'ok']);

@@ -91,7 +91,7 @@ test('onResult gets a result before the query ends, and handlers overlap', async
   assert.deepEqual(results, seen);
 });
 
-test('an exception or a bad answer fails only its own query', async (t) => {
+test('an exception or an invalid response fails only its own query', async (t) => {
   const cases = {
     throws: [() => { throw new Error('no disk'); }, /^Error: no disk$/],
     rejects: [() => Promise.reject(new RangeError('\u20ac'.repeat(1e6))), /^RangeError: \u20ac+$/],
@@ -109,7 +109,7 @@ test('an exception or a bad answer fails only its own query', async (t) => {
   assert.deepEqual([result, payload], ['answered', '']);
 });
 
-test('bad calls are refused', async () => {
+test('invalid arguments are rejected', async () => {
   await assert.rejects(here.query('no blanks'), { code: 'bad_request' });
   await assert.rejects(here.query('a', 'x'.repeat(65_537)), { code: 'too_large' });
   await assert.rejects(here.query('a', '', { members: ['n9'] }), { code: 'not_found' });
@@ -144,7 +144,7 @@ test('a signal or an exception of onResult ends a query', async (t) => {
   await assert.rejects(here.query('ends', '', { ...LONG, onResult }), /enough/);
 });
 
-test('stop and a signal end the answering, and its open queries fail', async () => {
+test('stop() or an abort signal removes the handler and fails its open queries', async () => {
   for (const end of [(answering) => answering.stop(), (_, abort) => abort.abort()]) {
     const { handler, called } = hanging();
     const abort = new AbortController();
@@ -166,7 +166,7 @@ test('a signal ends the wait for an agent', async () => {
   await assert.rejects(lonely.answer('a', () => '', { signal: stop.signal }), /enough/);
 });
 
-test('after a crash of the agent, its query is lost, and the answering goes on', async (t) => {
+test('an agent crash fails its open query, and the handler reconnects', async (t) => {
   const { handler, called } = hanging();
   await answer(t, there, 'again', (query) => query.payload || handler(query));
   const lost = assert.rejects(there.query('again', '', LONG), { code: 'lost' });
@@ -180,7 +180,7 @@ test('after a crash of the agent, its query is lost, and the answering goes on',
     (await askThere('again', 'back', { timeout: 5_000 })).payload === 'back'));
 });
 
-test('if the agent refuses the program after a restart, `ended` says so', async () => {
+test('`ended` rejects if the token lacks permission after an agent restart', async () => {
   const address = `${cluster.ip(3)}:8080`;
   const tokens = `${cluster.folder}/tokens`;
   const token = 'a'.repeat(32);

@@ -52,7 +52,7 @@ test('each reader of an agent skips only its own events, live and from disk', as
   }
 });
 
-test('skipped events move the cursor, and are no gap after a restart', async (t) => {
+test('skipped events advance the cursor and cause no gap after a restart', async (t) => {
   const events = await muster.subscribe({ skipPrefix: 'own', cursor: 'mine' });
   const pending = next(events);
   const all = await follow(t, 'name=end');

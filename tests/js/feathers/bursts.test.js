@@ -49,7 +49,7 @@ for (const [name, [count, ...versions]] of Object.entries(VERSIONS)) {
   });
 }
 
-test('records leave while a loop runs that needs no I/O', async (t) => {
+test('records are sent even while the caller loops without I/O', async (t) => {
   const { notes, heard, arrive } = await pair(t);
   let id = 0;
   const end = Date.now() + DEADLINE_MS;

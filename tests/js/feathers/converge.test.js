@@ -138,7 +138,7 @@ test('a custom event is not withheld, and supersedes nothing', async (t) => {
   }
 });
 
-test('a function names the record, and its exception loses no event', async (t) => {
+test('a `converge` function identifies the record, and its exception loses no event', async (t) => {
   const errors = t.mock.method(console, 'error', () => {}).mock;
   const options = { converge: ({ id }, { params }) => [params.tenant.name, id] };
   const seen = (...tenants) => cross(t, ['patched', old(), 'notes', { tenant: tenants[0] }],
@@ -165,7 +165,7 @@ for (const [name, options] of Object.entries(MIXES)) {
   });
 }
 
-test('an update wins over one that its host has received, whatever the clocks show', async (t) => {
+test('an update wins over one that its host has received, despite clock skew', async (t) => {
   const [a, b] = [await open(t), await open(t)];
   withSkew(t, HOUR_MS, () => a.emit('patched', old()));
   await deliver(a, b);
@@ -209,7 +209,7 @@ test('a process remembers between one and two times its limit of records', () =>
   }
 });
 
-test('events that are older than the memory arrive, and a gap follows', async (t) => {
+test('an event older than the remembered versions is delivered, followed by a gap', async (t) => {
   const [a, b] = [await open(t), await open(t)];
   a.emit('patched', old());
   const { mock } = t.mock.method(Frames.prototype, 'pack', () => []); // Sending them is slow.

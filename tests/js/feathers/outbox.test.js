@@ -22,7 +22,7 @@ function open(limits) {
   return { outbox, sent, answers, errors, take };
 }
 
-test('payloads overlap up to a limit, in order, also after a refusal', async () => {
+test('payloads are sent concurrently up to a limit, in order, even after an error', async () => {
   const { outbox, sent, answers, errors, take } = open({ sendingBytes: 3 });
   outbox.push([...'abcde']);
   assert.equal(sent.join(''), 'abc');
@@ -44,7 +44,7 @@ for (const [name, limits] of [['away', { awayBytes: 10 }], ['slow', { awayBytes:
   });
 }
 
-test('a caller that has pushed much lets the process do its I/O', async () => {
+test('pace() yields to the event loop after enough bytes were pushed', async () => {
   const { outbox } = open({ turnBytes: 3 });
   outbox.push(['ab']);
   assert.equal(outbox.pace(), undefined);
@@ -56,7 +56,7 @@ test('a caller that has pushed much lets the process do its I/O', async () => {
   assert.equal(outbox.pace(), undefined);
 });
 
-test('a caller waits while much waits, but not for an agent that is away', async () => {
+test('pace() blocks while the backlog is large, unless the agent is unreachable', async () => {
   const { outbox, take } = open({ holdBytes: 1, holdMs: HOUR });
   outbox.push([...'abcd']);
   let isHeld = true;
@@ -78,7 +78,7 @@ test('a caller waits while much waits, but not for an agent that is away', async
   await heldAgain;
 });
 
-test('a silent agent holds a caller, and the end, only for a while', async () => {
+test('an unresponsive agent blocks pace() and close() only until their timeouts', async () => {
   const { outbox, errors } = open({ holdBytes: 1, holdMs: 1, closeMs: 1 });
   outbox.push([...'abc']);
   await outbox.pace();
@@ -86,7 +86,7 @@ test('a silent agent holds a caller, and the end, only for a while', async () =>
   assert.deepEqual(errors, ['the application is exiting with 3 unsent events']);
 });
 
-test('the end waits until the agent has all', async () => {
+test('close() waits until the agent has accepted all payloads', async () => {
   const { outbox, sent, errors, take } = open({ closeMs: HOUR });
   outbox.push([...'abc']);
   await Promise.all([outbox.close(), take(3)]);

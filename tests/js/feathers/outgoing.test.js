@@ -126,7 +126,7 @@ async function pair(t, { sender = sync, receiver = sync, ...options } = {}) {
   return { here, there, settle };
 }
 
-test('no password, hash or token reaches a data folder, by any way of logging in', async (t) => {
+test('no password, hash or token reaches a data directory, with any login method', async (t) => {
   const { here, there, settle } = await pair(t, { params: ['user'] });
   const logins = [[LOGINS[0], 'users', 'password'], [LOGINS[1], 'admins', 'pin']];
   for (const [path, users, field] of logins) {
@@ -170,7 +170,7 @@ test('no password, hash or token reaches a data folder, by any way of logging in
   }
 });
 
-test('of the context, only the fixed and the named fields travel', async (t) => {
+test('only the standard and the configured context fields are sent', async (t) => {
   const { here, there, settle } = await pair(t, { context: ['tenant', 'data'], params: ['lang'] });
   here.app.service('notes').hooks({ after: { all: [(context) => {
     Object.assign(context, { tenant: 'shop', transaction: { context }, http: { status: 200 } });
@@ -187,7 +187,7 @@ test('of the context, only the fixed and the named fields travel', async (t) => 
   assert.ok(here.heard[1].context.transaction);
 });
 
-test('a field named password travels if browsers get it', async (t) => {
+test('a field named password is sent if browsers would receive it too', async (t) => {
   const { here, there, settle } = await pair(t);
   await here.app.service('notes').create({ password: 'of the guest network' });
   await settle();
@@ -248,7 +248,7 @@ for (const old of ['sender', 'receiver']) {
   });
 }
 
-test('a wrong option is refused with its value and a remedy', () => {
+test('an invalid option is rejected with its value and a fix', () => {
   const refuses = (options, text) => assert.throws(() => feathers().configure(sync(options)), text);
   refuses({ context: 'data' }, /'context' is "data"; use a list/);
   refuses({ params: [1] }, /'params' is \[1\]; use a list/);

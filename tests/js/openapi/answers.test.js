@@ -52,7 +52,7 @@ async function follow(id, values = {}) {
   await revalidate(id, values);
 }
 
-test('the description has the routes of the agent, with their parameters and rights', () => {
+test('the OpenAPI document lists all routes, with their parameters and permissions', () => {
   const described = [...api.operations.values()].map(({ method, path, parameters, security }) => [
     `${method} ${path}`, security[0]?.token[0] ?? 'none',
     parameters.filter((each) => each.in === 'query').map(({ name }) => name)]);
@@ -60,7 +60,7 @@ test('the description has the routes of the agent, with their parameters and rig
   assert.deepEqual(described.sort(), real.sort());
 });
 
-test('a wrong type, a missing field and an unknown field are found', async () => {
+test('the schema check detects a wrong type, a missing field and an unknown field', async () => {
   const { schema } = api.operations.get('listMembers').responses[200].content['application/json'];
   const real = await api.call('listMembers');
   const members = [{ ...real.members[0], extra: 1 }];
@@ -69,7 +69,7 @@ test('a wrong type, a missing field and an unknown field are found', async () =>
   }
 });
 
-test('members', PATIENCE, async () => {
+test('member routes match the schema', PATIENCE, async () => {
   const status = ['alive', 'suspect', 'failed'];
   const filter = { status, tag: ['role', 'zone=a', '!x'], negation: true, name: 'n*', limit: 1 };
   const { next_cursor: cursor } = await api.call('listMembers', filter);
@@ -85,7 +85,7 @@ test('members', PATIENCE, async () => {
   await api.call('getClusterStatus', { timeout });
 });
 
-test('this agent', PATIENCE, async () => {
+test('routes for the local agent match the schema', PATIENCE, async () => {
   await follow('getStatus');
   await api.call('getLiveness');
   await api.call('getReadiness');
@@ -101,7 +101,7 @@ test('this agent', PATIENCE, async () => {
   await api.call('reloadAgent');
 });
 
-test('services', PATIENCE, async () => {
+test('service routes match the schema', PATIENCE, async () => {
   const name = 'web:8080';
   await api.call('putService', { name, body: { tags: { v: '2' }, deregister_after: '30m' } });
   await api.call('putService', { name, update: true, body: { status: 'up' } });
@@ -144,7 +144,7 @@ test('services', PATIENCE, async () => {
   assert.equal((await api.call('retireService', { name: 'web' })).service, 'web');
 });
 
-test('events', PATIENCE, async () => {
+test('event routes match the schema', PATIENCE, async () => {
   await api.call('sendEvent', { body: { name: 'a', payload: 'b', wait: 'all', timeout } });
   const retained = { name: 'last', key: 'k', retain: true, payload_base64: '/w==' };
   await api.call('sendEvents', { body: { events: [retained] } });
@@ -177,7 +177,7 @@ test('events', PATIENCE, async () => {
   await api.call('removeCursors', { name: 'c' });
 });
 
-test('queries', PATIENCE, async () => {
+test('query routes match the schema', PATIENCE, async () => {
   const queries = await api.call('streamQueries', { name: 'version' });
   assert.equal((await next(queries)).type, 'hello');
   const answer = async (body) => api.call('answerQuery', { name: (await next(queries)).id, body });
@@ -192,14 +192,14 @@ test('queries', PATIENCE, async () => {
   await queries.return();
 });
 
-test('the metrics, the page and the description itself', PATIENCE, async () => {
+test('the metrics, web UI and OpenAPI routes match the schema', PATIENCE, async () => {
   assert.match(await api.call('getMetrics'), /muster_members/);
   await api.call('getPage', { at: '2026-01-01T00:00:00Z', span: '1h', by: 'zone' });
   for (const name of ['page.js', 'page.css', 'page.html']) await api.call('getPageFile', { name });
   await api.call('getOpenApi');
 });
 
-test('errors', PATIENCE, async () => {
+test('error responses match the schema', PATIENCE, async () => {
   await api.call('listMembers', { status: ['odd'], expect: 400 });
   await api.call('reloadAgent', { token: TOKENS.use, expect: 403 });
   await api.call('getMember', { name: 'nobody', expect: 404 });
@@ -209,7 +209,7 @@ test('errors', PATIENCE, async () => {
   await api.call('sendEvents', { body: { events }, token: TOKENS.read, expect: 403 });
 });
 
-test('the datastore, keys, and the end of members', PATIENCE, async () => {
+test('datastore, key, restart and leave routes match the schema', PATIENCE, async () => {
   await api.call('listKeys');
   await callDatastore('removePresence', { name: 'n3' });
   await api.call('forceLeave', { name: 'n*', prune: true, evict: false });

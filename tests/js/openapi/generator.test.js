@@ -34,11 +34,11 @@ after(async () => {
   await rm(folder, { recursive: true });
 });
 
-test('the agent serves the file of the manual', async () => {
+test('the agent serves the same OpenAPI document as the manual', async () => {
   assert.ok(served === await read('src/manual/openapi.json'), 'the program has another file');
 });
 
-test('a validator accepts it, and refuses a damaged copy', async () => {
+test('a validator accepts the OpenAPI document and rejects a damaged copy', async () => {
   const { openapi } = await SwaggerParser.validate(JSON.parse(served));
   assert.equal(openapi, '3.1.0');
   const damaged = JSON.parse(served.replace('"in": "query"', '"in": "nowhere"'));

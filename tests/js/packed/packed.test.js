@@ -68,7 +68,7 @@ after(async () => {
   await rm(scratch, { recursive: true });
 });
 
-test('the stand-in registry sees it when a package depends on one of our names', async () => {
+test('the mock registry records a request for a Muster package name', async () => {
   const folder = await project('wrong', { 'muster-client': '^0.1.0' });
   await assert.rejects(run(folder, 'npm', 'install'), /E404/);
   assert.deepEqual(ourNamesAsked(), ['muster-client']);
@@ -104,7 +104,7 @@ test('the client installs alone, asks the registry for nothing, and works', asyn
   assert.equal(said, 'n1\n');
 });
 
-test('the Feathers package installs alone, asks for none of our names, and works', async () => {
+test('the Feathers package installs without fetching a Muster package, and works', async () => {
   const folder = await project('feathers', { '@feathersjs/feathers': '^5' });
   await run(folder, 'npm', 'install', packed.feathers);
   await run(folder, 'npm', 'update');
@@ -121,7 +121,7 @@ test('the Feathers package installs alone, asks for none of our names, and works
   assert.equal(said, 'from here\n');
 });
 
-test('no folder that is copied out of the checkout asks for one of our names', async () => {
+test('no directory copied out of the checkout fetches a Muster package', async () => {
   const { workspaces } = JSON.parse(await readFile(join(EXAMPLES, 'package.json')));
   for (const name of ['client', 'feathers', ...workspaces]) {
     const folder = join(scratch, 'copies', name, name);
