@@ -12,7 +12,7 @@
 namespace muster::lifecycle {
 namespace {
 
-TEST(LifecycleTest, AllAgentsAgreeWithTheTruth) {
+TEST(LifecycleTest, AllAgentsReportTheTrueServiceStateInRandomScenarios) {
   constexpr int kStoriesMax = 3;
   const char* const variable = std::getenv("SEEDS");
   const std::string seeds = variable == nullptr ? "1-100" : variable;
