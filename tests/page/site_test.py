@@ -85,7 +85,7 @@ class SiteTest(unittest.TestCase):
             color = self.browser.run("getComputedStyle(document.body).backgroundColor")
             self.assertEqual(color == "rgb(255, 255, 255)", scheme == "light", color)
 
-    def test_a_button_copies_a_block(self) -> None:
+    def test_a_button_copies_a_code_block(self) -> None:
         self.open("start.html")
         self.assertTrue(self.browser.wait("!!document.querySelector('.copybtn')"))
         self.browser.run("document.oncopy = (event) => { window.copied = event.target.value; }")
