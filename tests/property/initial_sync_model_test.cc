@@ -161,7 +161,7 @@ TEST(InitialSyncModel, RelayedMatchesAreSafeAndLiveOnEveryConnectedNetwork) {
   }
 }
 
-TEST(InitialSyncModel, DirectMatchesNeverEndIfEachHostLacksALink) {
+TEST(InitialSyncModel, DirectMatchesNeverCompleteIfEachHostLacksALink) {
   EXPECT_FALSE(Model(Rule::kDirectMatches, kTwoTiers).IsLive());
   EXPECT_FALSE(Model(Rule::kDirectMatches, kChain).IsLive());
 }
