@@ -29,14 +29,14 @@ std::vector<History> Neighbours(const History& history) {
 
 class Histories : public testing::TestWithParam<std::pair<const char*, const char*>> {};
 
-TEST_P(Histories, BreakNoPropertyAndNoInvariant) {
+TEST_P(Histories, ViolateNoPropertyAndNoInvariant) {
   const absl::StatusOr<History> history = ParseHistory(GetParam().second);
   ASSERT_TRUE(history.ok()) << history.status();
   const Findings findings = Play(*history, {.checks_cores = true});
   EXPECT_EQ(Broken(findings), "") << Describe(*history, findings);
 }
 
-TEST_P(Histories, HaveOnlyRightNeighbours) {
+TEST_P(Histories, SmallVariationsViolateNoProperty) {
   const absl::StatusOr<History> history = ParseHistory(GetParam().second);
   ASSERT_TRUE(history.ok()) << history.status();
   for (const History& neighbour : Neighbours(*history)) {
@@ -264,7 +264,7 @@ INSTANTIATE_TEST_SUITE_P(
                   "at=41 len=6 how=1 hosts=1")),
     [](const auto& parameter) { return parameter.param.first; });
 
-TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
+TEST(HistoryText, GeneratedScenariosRoundTripThroughText) {
   for (int seed = 1; seed <= 300; ++seed) {
     for (const History& history : {Generate(seed), GenerateWide(seed), GenerateNat(seed)}) {
       const absl::StatusOr<History> read = ParseHistory(ToText(history));
@@ -274,7 +274,7 @@ TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
   }
 }
 
-TEST(HistoryText, WrongWordsAreNamed) {
+TEST(HistoryText, ParseErrorsNameTheInvalidToken) {
   const auto error = [](const char* text) {
     return std::string(ParseHistory(text).status().message());
   };
@@ -287,7 +287,7 @@ TEST(HistoryText, WrongWordsAreNamed) {
 }
 
 // Seeds in bug reports are useful only while each seed keeps generating the same scenario.
-TEST(Generator, ASeedKeepsItsHistory) {
+TEST(Generator, TheScenarioOfASeedIsStable) {
   EXPECT_EQ(
       ToText(Generate(3)),
       "seed=3 n=13 forget=69 join=0 key=1; off at=29 len=15 hosts=7,1,5,8,3; pause at=35 len=24 "
@@ -298,7 +298,7 @@ TEST(Generator, ASeedKeepsItsHistory) {
             "gap=12 hosts=2,3; cut at=87 len=84 hosts=1");
 }
 
-TEST(Minimiser, KeepsOnlyWhatMakesTheHistoryWrong) {
+TEST(Minimiser, KeepsOnlyWhatCausesTheViolation) {
   const History large = *ParseHistory(
       "n=9 forget=70 key=1 ppm=1000; pause at=5 len=9 hosts=2; "
       "cut at=10 len=12 times=4 gap=5 how=2 hosts=3,8; off at=50 len=9 hosts=1");

@@ -50,13 +50,15 @@ int WrongAmongFresh(decltype(Generate) generate, int count) {
   return wrong;
 }
 
-TEST(FreshSeeds, FewAreWrong) { EXPECT_LE(WrongAmongFresh(Generate, kSeeds), kMostWrong); }
+TEST(FreshSeeds, FewRandomScenariosViolateAProperty) {
+  EXPECT_LE(WrongAmongFresh(Generate, kSeeds), kMostWrong);
+}
 
-TEST(FreshSeeds, FewWideOnesAreWrong) {
+TEST(FreshSeeds, FewScenariosWithTagsServicesAndZonesViolateAProperty) {
   EXPECT_LE(WrongAmongFresh(GenerateWide, kWideSeeds), kMostWrong);
 }
 
-TEST(FreshSeeds, FewWithNatsAreWrong) {
+TEST(FreshSeeds, FewScenariosWithNatsViolateAProperty) {
   EXPECT_LE(WrongAmongFresh(GenerateNat, kWideSeeds), kMostWrong);
 }
 
@@ -73,9 +75,9 @@ int PlayGrid(int troubles, int every) {
   return played;
 }
 
-TEST(Grid, NoSingleTroubleIsWrong) { EXPECT_GT(PlayGrid(1, 1), 100); }
+TEST(Grid, NoSingleFaultViolatesAProperty) { EXPECT_GT(PlayGrid(1, 1), 100); }
 
-TEST(Grid, NoPairOfAShareIsWrong) { EXPECT_GT(PlayGrid(2, 47), 1000); }
+TEST(Grid, NoSampledPairOfFaultsViolatesAProperty) { EXPECT_GT(PlayGrid(2, 47), 1000); }
 
 }  // namespace
 }  // namespace muster::referee
