@@ -114,28 +114,28 @@ class BlockedLinksTest : public ::testing::TestWithParam<int> {
   int hosts_ = 0;
 };
 
-TEST_P(BlockedLinksTest, TwoTiersOfTwoBecomeWhole) {
+TEST_P(BlockedLinksTest, TwoTiersOfTwoHostsSynchronize) {
   Prepare(4, InDifferentTiers);
   RestartAll();
   EXPECT_TRUE(AllBecomeWhole(Duration::Seconds(10)));
   ExpectAllData();
 }
 
-TEST_P(BlockedLinksTest, TwoTiersOfTenBecomeWhole) {
+TEST_P(BlockedLinksTest, TwoTiersOfTenHostsSynchronize) {
   Prepare(20, InDifferentTiers);
   RestartAll();
   EXPECT_TRUE(AllBecomeWhole(Duration::Seconds(60)));
   ExpectAllData();
 }
 
-TEST_P(BlockedLinksTest, AChainBecomesWholeWithTheValueOfItsFarEnd) {
+TEST_P(BlockedLinksTest, AChainOfHostsSynchronizesTheValueOfItsFarEnd) {
   Prepare(5, InChain);
   RestartAll();
   EXPECT_TRUE(AllBecomeWhole(Duration::Seconds(60)));
   ExpectAllData();
 }
 
-TEST_P(BlockedLinksTest, NoHostOfAChainIsWholeWhileTheValueOfItsFarEndIsDelayed) {
+TEST_P(BlockedLinksTest, NoHostOfAChainIsSynchronizedWhileTheFarEndsValueIsDelayed) {
   Prepare(5, InChain);
   WithholdValue();
   RestartAll();
@@ -150,7 +150,7 @@ TEST_P(BlockedLinksTest, NoHostOfAChainIsWholeWhileTheValueOfItsFarEndIsDelayed)
   ExpectAllData();
 }
 
-TEST_P(BlockedLinksTest, ARandomConnectedNetworkBecomesWholeDespiteLossAndReordering) {
+TEST_P(BlockedLinksTest, ARandomConnectedNetworkSynchronizesDespiteLossAndReordering) {
   Rng rng(static_cast<uint64_t>(GetParam()));
   const int hosts = 4 + static_cast<int>(rng.Below(5));
   // A random tree keeps the network connected, and a quarter of the other links exist too.
@@ -170,7 +170,7 @@ TEST_P(BlockedLinksTest, ARandomConnectedNetworkBecomesWholeDespiteLossAndReorde
 
 // No host reaches enough members for a sample, and the members do not fit into one report.
 class LargeBlockedLinksTest : public BlockedLinksTest {};
-TEST_P(LargeBlockedLinksTest, ARingOfSevenTiersBecomesWhole) {
+TEST_P(LargeBlockedLinksTest, ARingOfSevenTiersSynchronizes) {
   Prepare(70, [](int a, int b) { return (a + 1) % 7 == b % 7 || (b + 1) % 7 == a % 7; });
   RestartAll();
   EXPECT_TRUE(AllBecomeWhole(Duration::Seconds(90)));

@@ -64,7 +64,7 @@ class BurstsTest : public ::testing::Test {
   Audience audience_{&cluster_};
 };
 
-TEST_F(BurstsTest, AHealthyClusterTakesFourSharesWithinASecondInFewDatagrams) {
+TEST_F(BurstsTest, ABurstOfFourHistorySharesArrivesWithinASecondInFewDatagrams) {
   constexpr size_t kEvents = 4 * kDefaultShare;
   Add(4, kDefaultShare);
   Start();
@@ -78,7 +78,7 @@ TEST_F(BurstsTest, AHealthyClusterTakesFourSharesWithinASecondInFewDatagrams) {
   ExpectNoSuspicion();
 }
 
-TEST_F(BurstsTest, MembersPassABurstOnInFewDatagrams) {
+TEST_F(BurstsTest, MembersForwardABurstInFewDatagrams) {
   constexpr size_t kEvents = 5 * kShare;
   constexpr int kMembers = 40;
   Add(kMembers);
@@ -100,7 +100,7 @@ TEST_F(BurstsTest, TheSenderWaitsForAMemberThatIsPausedForAMoment) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
 }
 
-TEST_F(BurstsTest, TheSenderGoesOnWhenAPausedMemberIsFailedWhichLaterReportsItsGap) {
+TEST_F(BurstsTest, TheSenderResumesOnceAPausedMemberFailsAndThatMemberReportsAGap) {
   Add(6);
   Start();
   cluster_.faults().Pause(3);
@@ -116,7 +116,7 @@ TEST_F(BurstsTest, TheSenderGoesOnWhenAPausedMemberIsFailedWhichLaterReportsItsG
   EXPECT_EQ(seen.events + seen.in_gaps, 5 * kShare);
 }
 
-TEST_F(BurstsTest, AMemberThatIsBehindHoldsTheSenderToOneShareIn10Seconds) {
+TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToOneHistorySharePer10Seconds) {
   Add(6);
   Start();
   cluster_.events().SetBehind(3, true);
@@ -130,7 +130,7 @@ TEST_F(BurstsTest, AMemberThatIsBehindHoldsTheSenderToOneShareIn10Seconds) {
 }
 
 // Together, the five senders' quotas exceed the size of the history.
-TEST_F(BurstsTest, FiveSendersNeitherStarveAQuietOneNorPushOutItsEvents) {
+TEST_F(BurstsTest, FiveBusySendersNeitherStarveAQuietOneNorEvictItsEvents) {
   constexpr int kQuiet = 5;
   const int late = Add(8);
   Start();
@@ -153,7 +153,7 @@ TEST_F(BurstsTest, FiveSendersNeitherStarveAQuietOneNorPushOutItsEvents) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(5)), "");
 }
 
-TEST_F(BurstsTest, AHostThatIsAwayFor9SecondsAtOneShareIn10SecondsHasNoGap) {
+TEST_F(BurstsTest, A9SecondOutageCausesNoGapAtOneHistorySharePer10Seconds) {
   const int away = Add(4, kDefaultShare);
   Start();
   for (int tenth = 0; tenth < 220; ++tenth) {
@@ -165,7 +165,7 @@ TEST_F(BurstsTest, AHostThatIsAwayFor9SecondsAtOneShareIn10SecondsHasNoGap) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(1)), "");
 }
 
-TEST_F(BurstsTest, WithAnOlderMemberAllGetEachEventAtOneShareIn10Seconds) {
+TEST_F(BurstsTest, AnOlderMemberLimitsTheRateAndAllMembersGetEachEvent) {
   cluster_.config(Add(12)).release.agent = Audience::kOlder;
   Start();
   Burst(0, 3 * kShare);
@@ -211,7 +211,7 @@ TEST_F(BurstsTest, AllGetEachEventAt20PerCentLoss) {
 }
 
 // Several members relay bundles to the slow host, together enough to fill a queue of 2 s.
-TEST_F(BurstsTest, AThinLineWithAShortQueueInALargerClusterCausesNoSuspicion) {
+TEST_F(BurstsTest, ASlowLinkWithAShortQueueInALargerClusterCausesNoSuspicion) {
   const LinkRate thin = {250'000, 25'000};
   cluster_.network().SetHostRate(Add(24, kDefaultShare), thin, thin);
   Start();

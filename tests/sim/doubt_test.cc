@@ -65,14 +65,14 @@ class Scene {
   TimePoint began_;
 };
 
-TEST(Doubt, OneMemberKnowsNobody) {
+TEST(Doubt, ASingleMemberHasNoWarning) {
   Scene scene(1);
   scene.MuchLater();
   EXPECT_EQ(scene.Warning(), "");
   EXPECT_FALSE(scene.n1().own_state().has_no_sign);
 }
 
-TEST(Doubt, AllSilentForLessThanATolerance) {
+TEST(Doubt, AnOutageShorterThanTheToleranceCausesNoIsolationOrFailure) {
   for (const auto profile : {core::Profile::kLocal, core::Profile::kLan, core::Profile::kWan}) {
     for (uint64_t seed = 1; seed <= 16; ++seed) {
       const int size = 2 + static_cast<int>(seed % 4);
@@ -89,7 +89,7 @@ TEST(Doubt, AllSilentForLessThanATolerance) {
   }
 }
 
-TEST(Doubt, PairTheOtherRefuses) {
+TEST(Doubt, InAPairAPeerThatRefusesConnectionsFailsWithoutAWarning) {
   Scene scene(2);
   scene.Lose(1, 1);
   scene.At(150);
@@ -99,7 +99,7 @@ TEST(Doubt, PairTheOtherRefuses) {
   EXPECT_FALSE(scene.WasCutOff());
 }
 
-TEST(Doubt, PairTheOtherIsSilent) {
+TEST(Doubt, InAPairAnUnresponsivePeerCausesAWarningAndFailsLater) {
   Scene scene(2);
   scene.Lose(1, 0);
   scene.At(99);
@@ -127,7 +127,7 @@ class StalenessBySize : public ::testing::TestWithParam<int> {
 };
 INSTANTIATE_TEST_SUITE_P(Members, StalenessBySize, ::testing::Values(3, 5, 12));
 
-TEST_P(StalenessBySize, AllRefuse) {
+TEST_P(StalenessBySize, AnAgentWarnsButIsNotIsolatedIfAllPeersRefuseConnections) {
   scene_.Lose(1, others_);
   scene_.At(290);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
@@ -136,7 +136,7 @@ TEST_P(StalenessBySize, AllRefuse) {
   EXPECT_FALSE(scene_.WasCutOff());
 }
 
-TEST_P(StalenessBySize, AllSilent) {
+TEST_P(StalenessBySize, AnAgentIsIsolatedIfAllPeersAreUnresponsive) {
   scene_.Lose(1, 0);
   scene_.At(99);
   EXPECT_FALSE(scene_.WasCutOff());
@@ -151,7 +151,7 @@ TEST_P(StalenessBySize, AllSilent) {
   EXPECT_TRUE(scene_.WouldExit());
 }
 
-TEST_P(StalenessBySize, OneRefusesTheOthersAreSilent) {
+TEST_P(StalenessBySize, OneRefusedConnectionAmongUnresponsivePeersRulesOutIsolation) {
   scene_.Lose(1, 1);
   scene_.At(290);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
@@ -162,7 +162,7 @@ TEST_P(StalenessBySize, OneRefusesTheOthersAreSilent) {
   EXPECT_TRUE(scene_.n1().agreement(scene_.cluster.LocalTime(0)).hears_nobody);
 }
 
-TEST_P(StalenessBySize, AJoinerThatRefusesIsNoSignOfLife) {
+TEST_P(StalenessBySize, AJoinerThatRefusesConnectionsDoesNotRuleOutIsolation) {
   const int joiner = scene_.cluster.AddHost("joiner");
   const int elsewhere = scene_.cluster.AddHost("elsewhere");
   scene_.cluster.config(joiner).seeds = {DefaultAddress(0)};
@@ -175,7 +175,7 @@ TEST_P(StalenessBySize, AJoinerThatRefusesIsNoSignOfLife) {
   EXPECT_EQ(scene_.n1().agreement(scene_.cluster.LocalTime(0)).agreeing, 0u);
 }
 
-TEST_P(StalenessBySize, ItHearsButNobodyHearsIt) {
+TEST_P(StalenessBySize, AnAgentThatCanReceiveButNotSendIsIsolated) {
   for (int host = 1; host < size_; ++host) scene_.cluster.network().Cut({0}, {host}, kBoth);
   scene_.At(500);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
@@ -185,7 +185,7 @@ TEST_P(StalenessBySize, ItHearsButNobodyHearsIt) {
   EXPECT_EQ(scene_.Shown(State::kAlive), size_);
 }
 
-TEST(Doubt, MostGoneSomeAnswer) {
+TEST(Doubt, LosingMostPeersCausesAWarningButNoIsolation) {
   Scene scene(5);
   scene.Lose(2, 2);
   scene.At(250);
@@ -195,7 +195,7 @@ TEST(Doubt, MostGoneSomeAnswer) {
   EXPECT_FALSE(scene.WasCutOff());
 }
 
-TEST_P(StalenessBySize, OnlyUdpIsGone) {
+TEST_P(StalenessBySize, BlockedUdpAddsANoteButCausesNoFailureOrIsolation) {
   for (int host = 1; host < size_; ++host) {
     scene_.cluster.network().Cut({0}, {host}, kUdp);
     scene_.cluster.network().Cut({host}, {0}, kUdp);
@@ -206,7 +206,7 @@ TEST_P(StalenessBySize, OnlyUdpIsGone) {
   EXPECT_FALSE(scene_.WasCutOff());
 }
 
-TEST_P(StalenessBySize, AllLeftOrAway) {
+TEST_P(StalenessBySize, PeersThatLeftOrAreAwayCauseNoWarningOrIsolation) {
   ASSERT_TRUE(scene_.cluster.SetAway(1, Duration::Seconds(3600)).ok());
   for (int host = 1; host < size_; ++host) {
     ASSERT_TRUE(scene_.cluster.Leave(host).ok());
@@ -219,7 +219,7 @@ TEST_P(StalenessBySize, AllLeftOrAway) {
   EXPECT_FALSE(scene_.WasCutOff());
 }
 
-TEST_P(StalenessBySize, NoneAnswersAfterAStart) {
+TEST_P(StalenessBySize, AnAgentThatReachesNoPeerAfterARestartIsIsolatedButDoesNotExit) {
   scene_.Lose(0, 0);
   scene_.cluster.faults().Restart(0, {});
   scene_.At(99);
@@ -234,7 +234,7 @@ TEST_P(StalenessBySize, NoneAnswersAfterAStart) {
   EXPECT_FALSE(scene_.WouldExit());
 }
 
-TEST_P(StalenessBySize, ForceLeaveEndsIt) {
+TEST_P(StalenessBySize, ForceLeaveOfAllFailedPeersClearsTheWarning) {
   scene_.Lose(1, 0);
   scene_.At(290);
   for (int host = 1; host < size_; ++host) {

@@ -31,7 +31,7 @@ class FormerMembersTest : public ::testing::Test {
   Cluster cluster_{ClusterConfig()};
 };
 
-TEST_F(FormerMembersTest, WrongClocksHideNoHostThatWasLostInAnOutage) {
+TEST_F(FormerMembersTest, AHostLostInAnOutageIsListedAsFailedDespiteClockSkew) {
   for (int host = 0; host < 4; ++host) cluster_.faults().PowerOff(host);
   cluster_.faults().StepWallClock(1, Duration::Seconds(3600));
   for (int host = 0; host < 3; ++host) cluster_.faults().Restart(host, {});
@@ -45,7 +45,7 @@ TEST_F(FormerMembersTest, WrongClocksHideNoHostThatWasLostInAnOutage) {
   }
 }
 
-TEST_F(FormerMembersTest, AHostThatWasSwitchedOffBringsNoRemovedMemberBack) {
+TEST_F(FormerMembersTest, AHostThatWasPoweredOffDoesNotResurrectARemovedMember) {
   ASSERT_TRUE(cluster_.SetAway(2, Duration::Seconds(3600)).ok());
   Pass(1);
   for (const int host : {2, 3}) cluster_.faults().PowerOff(host);

@@ -40,11 +40,11 @@ void ExpectOneBatch(int hosts, int crashes, uint64_t seed) {
   }
 }
 
-TEST(MassCrashTest, FourOfSixteenAreOneBatch) {
+TEST(MassCrashTest, FourCrashesAmongSixteenAreReportedInOneBatch) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) ExpectOneBatch(16, 4, seed);
 }
 
-TEST(MassCrashTest, TwoOfFiveAreOneBatch) {
+TEST(MassCrashTest, TwoCrashesAmongFiveAreReportedInOneBatch) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) ExpectOneBatch(5, 2, seed);
 }
 

@@ -131,7 +131,7 @@ struct Learner {
   core::RumourQueue rumours;
 };
 
-TEST(MemoryTest, APairOfMembersAtItsWorst) {
+TEST(MemoryTest, WorstCaseMemoryPerPairOfMembersIsWithinTheEstimate) {
   core::RecordPool pool;
   const Learner first(&pool);  // allocates the records and updates that all nodes share
   const int64_t before = g_bytes;
@@ -143,7 +143,7 @@ TEST(MemoryTest, APairOfMembersAtItsWorst) {
   EXPECT_LE(g_bytes - before - kBounded, kBytesPerPair * kMany);
 }
 
-TEST(MemoryTest, AWholeStart) {
+TEST(MemoryTest, PeakMemoryOfAClusterStartIsWithinTheEstimate) {
   Plan plan;
   plan.members = 250;
   plan.duration = Duration::Seconds(1);
@@ -154,7 +154,7 @@ TEST(MemoryTest, AWholeStart) {
   EXPECT_GE(peak, int64_t{sizeof(core::MemberView)} * plan.members * plan.members);
 }
 
-TEST(MemoryTest, RumoursThatComeAndGoLeaveNothingBehind) {
+TEST(MemoryTest, ReplacedGossipUpdatesDoNotAccumulate) {
   core::PiecePool pool;
   core::RumourQueue rumours(&pool);
   rumours.Put(core::IdOf(1), core::RumourClass::kJoin, "stays", 1, HostId());
@@ -165,7 +165,7 @@ TEST(MemoryTest, RumoursThatComeAndGoLeaveNothingBehind) {
   EXPECT_LE(g_bytes - before, 4'000);
 }
 
-TEST(MemoryTest, AFrameThatHasArrivedTakesNoRoom) {
+TEST(MemoryTest, ADeliveredFrameIsFreed) {
   Timeline timeline;
   SimEvent& event = timeline.Push(timeline.now(), SimEvent::Kind::kStream, 0);
   const int64_t before = g_bytes;
@@ -224,14 +224,14 @@ class QueryMemoryTest : public ::testing::Test {
   int64_t left_ = 0;  // bytes still allocated after the query
 };
 
-TEST_F(QueryMemoryTest, TenThousandMembersAnswer) {
+TEST_F(QueryMemoryTest, TenThousandShortResponsesStayWithinTheMemoryLimit) {
   EXPECT_EQ(Ask({.bytes = 100})[QueryStatus::kAnswered], kMany);
   EXPECT_LE(peak_, kPerMember * kMany + kBuffers);
   EXPECT_GE(peak_, int64_t{sizeof(HostId)} * kMany);
   EXPECT_LE(left_, kBuffers);
 }
 
-TEST_F(QueryMemoryTest, OfTenThousandLongestAnswers16MiBArrive) {
+TEST_F(QueryMemoryTest, ResponsesBeyond16MiBInTotalAreDropped) {
   const QueryCounts results = Ask({.bytes = core::asking::kQueryBytesMax});
   EXPECT_EQ(results[QueryStatus::kAnswered], 256);
   EXPECT_EQ(results[QueryStatus::kDropped], kMany - 256);
@@ -239,12 +239,12 @@ TEST_F(QueryMemoryTest, OfTenThousandLongestAnswers16MiBArrive) {
   EXPECT_LE(left_, kBuffers);
 }
 
-TEST_F(QueryMemoryTest, TenThousandLongAnswersThatJustFitArrive) {
+TEST_F(QueryMemoryTest, TenThousandResponsesThatTotal16MiBAllArrive) {
   EXPECT_EQ(Ask({.bytes = kLongAnswers / kMany})[QueryStatus::kAnswered], kMany);
   EXPECT_LE(peak_, (kPerMember + kPerLongAnswer) * kMany + kLongAnswers + kBuffers);
 }
 
-TEST_F(QueryMemoryTest, TenThousandResultsComeAtTheTimeout) {
+TEST_F(QueryMemoryTest, TenThousandTimeoutsStayWithinTheMemoryLimit) {
   EXPECT_EQ(Ask({.is_mute = true}, Duration::Seconds(2))[QueryStatus::kRunning], kMany);
   EXPECT_LE(peak_, (kPerMember + kPerLateResult) * kMany + kBuffers);
 }

@@ -67,14 +67,14 @@ class BehindNats : public ::testing::TestWithParam<uint8_t> {
   }
 };
 
-TEST_P(BehindNats, AllPassesFromOtherSources) {
+TEST_P(BehindNats, ValuesAndQueriesArriveIfNatsRewriteSourceAddresses) {
   Start(kMany);
   for (int host = 0; host < kMany; ++host)
     cluster_.network().nats().Set(host, {OuterAddress(host)});
   ExpectAllToPass();
 }
 
-TEST_P(BehindNats, AllPassesBetweenGroupsWithoutUdp) {
+TEST_P(BehindNats, ValuesAndQueriesArriveBetweenGroupsWithoutUdp) {
   Start(kMany);
   cluster_.network().SetFilter([](int from, int to, Transports way, std::string_view) {
     return way == kUdp && from % 2 != to % 2;
@@ -82,7 +82,7 @@ TEST_P(BehindNats, AllPassesBetweenGroupsWithoutUdp) {
   ExpectAllToPass();
 }
 
-TEST_P(BehindNats, AHostThatOnlyDialsOutStaysOutAndKnowsHowItIsSeen) {
+TEST_P(BehindNats, AnOutboundOnlyHostStaysFailedAndLearnsItsExternalAddress) {
   Start(4);
   cluster_.network().nats().Set(0, {OuterAddress(0), false, false});
   ExpectToStayOut();
@@ -91,7 +91,7 @@ TEST_P(BehindNats, AHostThatOnlyDialsOutStaysOutAndKnowsHowItIsSeen) {
   ExpectToReturn();
 }
 
-TEST_P(BehindNats, TheTagsOfADeafHostAreNoAnswer) {
+TEST_P(BehindNats, AHostThatCannotReceiveStaysFailedDespiteItsTagUpdates) {
   Start(4);
   cluster_.network().Cut({1, 2, 3}, {0}, kBoth);
   ExpectToStayOut();

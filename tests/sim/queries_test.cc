@@ -102,7 +102,7 @@ class QueriesTest : public ::testing::Test {
   std::vector<Datagram> tapped_;
 };
 
-TEST_F(QueriesTest, EndsWithTheLastAnswerAndTakesTwoDatagramsAMember) {
+TEST_F(QueriesTest, EndsWithTheLastResponseAndTakesTwoDatagramsPerMember) {
   Add(kMembers, 1,
       {.latency = LatencyModel::Uniform(Duration::Micros(100), Duration::Micros(400))});
   Start();
@@ -133,7 +133,7 @@ TEST_F(QueriesTest, AllAnswerAt30PercentLoss) {
   }
 }
 
-TEST_F(QueriesTest, TextsOfEverySizeAroundThePiecesArrive) {
+TEST_F(QueriesTest, PayloadsOfSizesAroundFragmentBoundariesArrive) {
   Add(3);
   cluster_->config(2).release = Tomorrow();  // adds fields to each message
   Start();
@@ -146,7 +146,7 @@ TEST_F(QueriesTest, TextsOfEverySizeAroundThePiecesArrive) {
   }
 }
 
-TEST_F(QueriesTest, EachMemberIsAccountedFor) {
+TEST_F(QueriesTest, EachMemberGetsTheResultThatMatchesItsCondition) {
   Add(9);
   cluster_->config(4).release.agent = "0.9.0";
   Start();
@@ -177,7 +177,7 @@ TEST_F(QueriesTest, EachMemberIsAccountedFor) {
   for (const Datagram& datagram : tapped_) EXPECT_TRUE(datagram.to != 4 && datagram.to != 8);
 }
 
-TEST_F(QueriesTest, AMemberThatIsRolledBackGetsNoMorePieces) {
+TEST_F(QueriesTest, AMemberThatIsRolledBackGetsNoMoreFragments) {
   Add(kMembers);
   Start();
   // The delay keeps a member's fragments queued while that member restarts.
@@ -209,7 +209,7 @@ TEST_F(QueriesTest, AMemberThatIsRolledBackGetsNoMorePieces) {
   EXPECT_GT(queries().counts(query)[QueryStatus::kRestarted], 0U);
 }
 
-TEST_F(QueriesTest, OldDatagramsRunNothingAgainAfterRestartsAndRestoredDisks) {
+TEST_F(QueriesTest, ReplayedDatagramsRerunNoQueryAfterRestartsAndDiskRestores) {
   Add(5);
   Start();
   const Disk asker = cluster_->disk(0);
@@ -241,7 +241,7 @@ TEST_F(QueriesTest, OldDatagramsRunNothingAgainAfterRestartsAndRestoredDisks) {
   EXPECT_EQ(Answers(Sizes(10, 10)), 5U);
 }
 
-TEST_F(QueriesTest, AFloodCausesNoSuspicionAndLeavesRoomForQuestions) {
+TEST_F(QueriesTest, AQueryFloodCausesNoSuspicionAndDoesNotBlockInternalRequests) {
   constexpr int kFlooders = 24;
   Add(kFlooders);
   Start();
@@ -266,7 +266,7 @@ TEST_F(QueriesTest, AFloodCausesNoSuspicionAndLeavesRoomForQuestions) {
   EXPECT_EQ(Suspicions(), 0U);
 }
 
-TEST_F(QueriesTest, ManyAnswersOfTwoPiecesComeFromAFarZoneTogether) {
+TEST_F(QueriesTest, ManyTwoFragmentResponsesFromARemoteZoneArriveWithin500Ms) {
   constexpr int kMany = 300;
   Add(kMany);
   for (int host = 0; host < kMany; ++host) cluster_->PlaceInZone(host, host == 0 ? 0 : 1);
@@ -276,7 +276,7 @@ TEST_F(QueriesTest, ManyAnswersOfTwoPiecesComeFromAFarZoneTogether) {
   EXPECT_LE(took_, Duration::Millis(500));
 }
 
-TEST_F(QueriesTest, LongTextsOverAThinLinkCauseNoSuspicion) {
+TEST_F(QueriesTest, LargePayloadsOverASlowLinkCauseNoSuspicion) {
   for (const int members : {kMembers, 256}) {
     SCOPED_TRACE(members);
     Add(members);

@@ -67,7 +67,7 @@ class QueryCheckerTest : public ::testing::Test {
   size_t seen_ = 0;
 };
 
-TEST_F(QueryCheckerTest, AQueryIsTakenOnceByAnAskedMemberOfLevel4) {
+TEST_F(QueryCheckerTest, OnlyATargetedMemberWithQuerySupportMayRunAQueryAndOnlyOnce) {
   checker_.ObserveTake(kNow, kAsker, wire::kOwnLevel, Request());
   EXPECT_EQ(Broken(), "query-once");
   checker_.ObserveTake(kNow, kMember, wire::Level::kThird, Request());
@@ -90,7 +90,7 @@ TEST_F(QueryCheckerTest, OneWrongByteIsNoticed) {
   EXPECT_EQ(BrokenBy(QueryStatus::kAnswered, kWell), "query-bytes");  // the member never responded
 }
 
-TEST_F(QueryCheckerTest, OneResultForEachMemberThenOneEnd) {
+TEST_F(QueryCheckerTest, EachMemberMustHaveOneResultBeforeTheQueryEndsOnce) {
   const core::QueryResult answer = Answer();
   Result(answer);
   EXPECT_EQ(Broken(), "");
@@ -109,7 +109,7 @@ TEST_F(QueryCheckerTest, OneResultForEachMemberThenOneEnd) {
   EXPECT_EQ(Broken(), "query-end");
 }
 
-TEST_F(QueryCheckerTest, TheNodeWakesAtTheTimeoutAndAfterTheLastResult) {
+TEST_F(QueryCheckerTest, TheNodeMustWakeAtTheTimeoutAndAfterTheLastResult) {
   checker_.ObserveDeadline(kNow, kNow, number_, kUntil);
   EXPECT_EQ(Broken(), "");
   checker_.ObserveDeadline(kNow, kNow, number_, kUntil + Duration::Micros(1));
@@ -119,7 +119,7 @@ TEST_F(QueryCheckerTest, TheNodeWakesAtTheTimeoutAndAfterTheLastResult) {
   EXPECT_EQ(Broken(), "query-end");
 }
 
-TEST_F(QueryCheckerTest, ReasonsAreTrue) {
+TEST_F(QueryCheckerTest, AResultStatusMustMatchTheMembersActualState) {
   EXPECT_EQ(BrokenBy(QueryStatus::kGone, {.is_up = false}), "");
   EXPECT_EQ(BrokenBy(QueryStatus::kTooOld, {.level = wire::Level::kThird}), "");
   EXPECT_EQ(BrokenBy(QueryStatus::kRestarted, {.boot = kBoot, .true_boot = kBoot + 1}), "");

@@ -61,7 +61,7 @@ class RestoreTest : public ::testing::Test {
   Disk copy_;
 };
 
-TEST_F(RestoreTest, EventsFromAfterItArrive) {
+TEST_F(RestoreTest, EventsSentAfterARestoreArrive) {
   const std::string lost = Send("lost run");
   Restore();
   Send("new");
@@ -70,7 +70,7 @@ TEST_F(RestoreTest, EventsFromAfterItArrive) {
   EXPECT_EQ(Seen(kRestored), (Texts{"old", "new", "gap until " + lost}));
 }
 
-TEST_F(RestoreTest, AHostThatSendsLaterFetchesItsOwnEvents) {
+TEST_F(RestoreTest, ARestoredHostRecoversItsLostEventsIfItSyncsBeforeSending) {
   Send("lost run");
   Restore();
   Heal();
@@ -78,7 +78,7 @@ TEST_F(RestoreTest, AHostThatSendsLaterFetchesItsOwnEvents) {
   for (int host = 0; host < 3; ++host) EXPECT_EQ(Seen(host), (Texts{"old", "lost run", "new"}));
 }
 
-TEST_F(RestoreTest, AMemberThatMissedTheLostRunGetsOneGap) {
+TEST_F(RestoreTest, AMemberThatMissedTheEventsLostInARestoreGetsOneGap) {
   cluster_.faults().Crash(2);
   const std::string lost = Send("lost run");
   cluster_.faults().Crash(1);
@@ -95,7 +95,7 @@ TEST_F(RestoreTest, AMemberThatMissedTheLostRunGetsOneGap) {
   EXPECT_EQ(Seen(2), (Texts{"old", "new", "gap until " + lost}));
 }
 
-TEST_F(RestoreTest, TheValueFromAfterItWinsAlsoWithoutTheEventsOnDisk) {
+TEST_F(RestoreTest, AValueSetAfterARestoreWinsEvenIfTheBackupHasNoEvents) {
   for (const char* value : {"a", "b", "c"}) Send(value, "key");
   copy_.events = EventDisk();
   Restore();
@@ -104,7 +104,7 @@ TEST_F(RestoreTest, TheValueFromAfterItWinsAlsoWithoutTheEventsOnDisk) {
   for (int host = 0; host < 3; ++host) EXPECT_EQ(Value(host), "new");
 }
 
-TEST_F(RestoreTest, WithAClockThatIsBehindTheOthersGetAGap) {
+TEST_F(RestoreTest, ARestoredHostWithASlowClockCausesAGapOnItsPeers) {
   Send("lost run", "key");
   cluster_.faults().StepWallClock(kRestored, Duration::Seconds(-3600));
   Restore();
@@ -116,7 +116,7 @@ TEST_F(RestoreTest, WithAClockThatIsBehindTheOthersGetAGap) {
   EXPECT_EQ(Seen(1).back(), "next");
 }
 
-TEST_F(RestoreTest, TheServicesOfTheOldDiskReplaceThoseOfTheLostRun) {
+TEST_F(RestoreTest, TheServicesOfTheBackupReplaceThoseRegisteredAfterIt) {
   cluster_.services().Set(kRestored, "of the lost run");
   Pass(1);
   copy_.services = "of the old disk";

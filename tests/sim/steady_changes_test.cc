@@ -49,7 +49,7 @@ class SteadyChanges : public ::testing::TestWithParam<uint64_t> {
   int changes_ = 0;
 };
 
-TEST_P(SteadyChanges, MissedNewsIsRepairedAndEvidenceStaysFresh) {
+TEST_P(SteadyChanges, AMissedUpdateIsRepairedAndSyncConfirmationsStayRecent) {
   ChangeFor(Duration::Seconds(1));
   cluster_.network().SetHostLoss(1, 0, 1'000'000);
   const wire::Tags role = {{"role", "new"}};
@@ -70,7 +70,7 @@ TEST_P(SteadyChanges, MissedNewsIsRepairedAndEvidenceStaysFresh) {
   }
 }
 
-TEST_P(SteadyChanges, TwoNewcomersAreWholeOnlyWithAllValues) {
+TEST_P(SteadyChanges, TwoNewMembersAreSynchronizedOnlyOnceTheyHaveAllValues) {
   ChangeFor(Duration::Seconds(3));
   const int newcomers[] = {Add(), Add()};
   for (int step = 0; step < 100; ++step) {

@@ -7,7 +7,7 @@
 namespace muster::sim {
 namespace {
 
-TEST(TomorrowTest, ANewcomerGetsTheUnknownThingsFromAMemberOfToday) {
+TEST(TomorrowTest, UnknownFieldsOfAFutureVersionAreRelayedToANewMember) {
   Cluster cluster({});
   for (const char* name : {"today", "tomorrow", "newcomer"}) {
     cluster.config(cluster.AddHost(name)).seeds = {DefaultAddress(0)};

@@ -155,7 +155,7 @@ TEST_F(ValuesTest, ANewcomerStoresAnOldRemovalButDoesNotShowIt) {
   EXPECT_EQ(port(offline).retained().size(), 0u);
 }
 
-TEST_F(ValuesTest, BesideAnOlderMemberAnOldRemovalDoesNotBlockASmallVersion) {
+TEST_F(ValuesTest, WithAnOlderMemberAnOldRemovalDoesNotBlockALowVersionNumber) {
   const int first = Add();
   Put(first, "k", "");
   Pass(1);
@@ -178,7 +178,7 @@ TEST_F(ValuesTest, RemovingAnAbsentKeyDoesNotDefeatALaterWriteOfAnOlderMember) {
   ExpectEverywhere({{"k", "later"}});
 }
 
-TEST_F(ValuesTest, AnIncompleteHostConfirmsNoOther) {
+TEST_F(ValuesTest, TwoUnsynchronizedHostsDoNotConfirmEachOthersSync) {
   const int holder = Add();
   const std::string large(3000, 'x');
   Put(holder, "k", large);
@@ -209,7 +209,7 @@ TEST_F(ValuesTest, AValueStaysMissingAfterItsHolderHasCrashed) {
   EXPECT_FALSE(port(second).proof().lacks_values);
 }
 
-TEST_F(ValuesTest, ACompletePeerSufficesWhileAnotherIsUnresponsive) {
+TEST_F(ValuesTest, OneSynchronizedPeerCompletesASyncWhileAnotherIsUnresponsive) {
   const int first = Add(), frozen = Add();
   Pass(11);
   cluster_.faults().Pause(frozen);

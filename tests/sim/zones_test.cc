@@ -67,7 +67,7 @@ class ZonesTest : public ::testing::Test {
   Audience audience_{&cluster_};
 };
 
-TEST_F(ZonesTest, AnEventOfOneKiBCrossesWithAtMost30KB) {
+TEST_F(ZonesTest, AnEventOfOneKiBCausesAtMost30KBOfCrossZoneTraffic) {
   constexpr int kMoments = 10;
   // Long enough for repairs, and not a multiple of the probe period, so that the timing varies.
   constexpr Duration kEach = Duration::Millis(2'430);
@@ -84,7 +84,7 @@ TEST_F(ZonesTest, AnEventOfOneKiBCrossesWithAtMost30KB) {
   EXPECT_LE(extra / kMoments, 30'000);
 }
 
-TEST_F(ZonesTest, AValueOfOneMiBCrossesWithAtMost5MB) {
+TEST_F(ZonesTest, AValueOfOneMiBCausesAtMost5MBOfCrossZoneTraffic) {
   constexpr Duration kSpan = Duration::Seconds(12);
   Add(300);
   Start();
@@ -117,7 +117,7 @@ TEST_F(ZonesTest, AllGetEachEventAtTenPerCentLoss) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(5)), "");
 }
 
-TEST_F(ZonesTest, HostsThatHaveJustDiedKeepNoEventFromTheirZone) {
+TEST_F(ZonesTest, UndetectedHostFailuresDoNotStopEventsFromReachingTheirZone) {
   Add(30);
   Start();
   // Eight of the ten hosts of one zone, and two of each other zone.
@@ -127,7 +127,7 @@ TEST_F(ZonesTest, HostsThatHaveJustDiedKeepNoEventFromTheirZone) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(3)), "") << "before they are failed";
 }
 
-TEST_F(ZonesTest, AZoneThatWasCutOffCatchesUpAndSoDoTheOthers) {
+TEST_F(ZonesTest, BothSidesCatchUpAfterAZoneWasPartitioned) {
   Add(30);
   Start();
   std::vector<std::vector<int>> sides(2);
