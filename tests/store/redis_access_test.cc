@@ -98,7 +98,7 @@ TEST_F(RedisAccess, TheServersCertificateIsVerified) {
               "has expired");
 }
 
-TEST_F(RedisAccess, ClientCertificates) {
+TEST_F(RedisAccess, ClientCertificatesWorkAndTheirErrorsAreExplained) {
   const std::string own = Certificate("own");
   const std::string other = Certificate("other");
   const Server server = Start({.certificate = own});
@@ -157,7 +157,7 @@ TIMING_TEST_F(RedisAccess, TheWrongSchemeIsNamed, contract::kStoreStall) {
               "for a Redis server, use redis://HOST");
 }
 
-TEST_F(RedisAccess, TheHandshakeNamesTheHostAndNoPlainTextFollows) {
+TEST_F(RedisAccess, TheHandshakeSendsSniAndNeverFallsBackToPlaintext) {
   std::string heard;
   const fixtures::Impostor plain(session_.loop().get(), [&heard](int, std::string_view bytes) {
     heard += bytes;
@@ -174,7 +174,7 @@ TEST_F(RedisAccess, TheHandshakeNamesTheHostAndNoPlainTextFollows) {
   EXPECT_FALSE(absl::StrContains(heard, contract::kPassword));
 }
 
-TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
+TEST_F(RedisAccess, UnusableSentinelsAreSkipped) {
   const Server master = Start({});
   const Server replica = Start({});
   // A replica of `master` would make the sentinels find each other and open further connections.
@@ -225,7 +225,8 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
 }
 
 // Together, their timeouts exceed the time limit of an operation with a single host.
-TIMING_TEST_F(RedisAccess, SilentSentinelsAndAFrozenMasterHaveTheirOwnTime, contract::kStoreStall) {
+TIMING_TEST_F(RedisAccess, UnresponsiveSentinelsAndMasterHaveSeparateTimeouts,
+              contract::kStoreStall) {
   session_.RunClocks();
   const Server master = Start({});
   const Server sentinel =
@@ -251,7 +252,7 @@ TEST_F(RedisAccess, ProtectedModeIsNamedWithAnyLogin) {
   }
 }
 
-TEST_F(RedisAccess, TheRemedyForMissingRightsWorksWhenTyped) {
+TEST_F(RedisAccess, TheSuggestedAclCommandGrantsTheMissingPermissions) {
   const Server server = Start({.arguments = {"--user", "ann", "on", ">word"}});
   PresenceStore* store = session_.Open("redis://ann:word@" + At(server->port()) + "/1");
   for (const char* missing : {"+evalsha", "~muster"}) {
@@ -264,14 +265,14 @@ TEST_F(RedisAccess, TheRemedyForMissingRightsWorksWhenTyped) {
   session_.ExpectWorks(store);
 }
 
-TEST_F(RedisAccess, TheRoleOfAServerWithoutHello) {
+TEST_F(RedisAccess, SentinelDiscoveryWorksIfTheMasterLacksTheHelloCommand) {
   const Server master = Start({.arguments = {"--rename-command", "HELLO", ""}});
   const Server sentinel =
       Start({.sentinel = absl::StrCat("sentinel monitor main 127.0.0.1 ", master->port(), " 2\n")});
   ExpectWorks("redis+sentinel://" + At(sentinel->port()) + "/main/3");
 }
 
-TEST_F(RedisAccess, AFailoverWithTlsAndLogins) {
+TEST_F(RedisAccess, ASentinelFailoverIsFollowedWithTlsAndAuthentication) {
   const std::string own = Certificate("own");
   const std::vector<std::string> user = {"--user",
                                          "muster",

@@ -32,7 +32,7 @@ std::string WithPort(const std::string& url, uint16_t port) {
   return std::regex_replace(url, std::regex(R"(:\d+/)"), absl::StrCat(":", port, "/"));
 }
 
-TIMING_TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack, kStoreStall) {
+TIMING_TEST_P(PresenceFaults, AnUnavailableStoreFailsImmediatelyAndRecovers, kStoreStall) {
   PresenceStore* store = Open();
   session_->ExpectWorks(store, 1);
   place_->TakeAway();
@@ -48,7 +48,7 @@ TIMING_TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack, kStoreSta
   EXPECT_EQ(Numbers(*session_->Scan(store)), GetParam().keeps_rows ? "2,1" : "2");
 }
 
-TIMING_TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn, kStoreStall) {
+TIMING_TEST_P(PresenceFaults, AFrozenStoreTimesOutWithoutBlockingTheLoop, kStoreStall) {
   PresenceStore* store = Open();
   session_->ExpectWorks(store);
   place_->Freeze();
@@ -72,7 +72,7 @@ TIMING_TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn, kStoreS
   session_->ExpectWorks(store);
 }
 
-TEST_P(PresenceFaults, AFullStoreIsReadAllTheSame) {
+TEST_P(PresenceFaults, AFullStoreRejectsWritesButCanStillBeRead) {
   place_->UseSmallDisk();
   PresenceStore* store = Open();
   session_->ExpectWorks(store);
@@ -92,7 +92,7 @@ TEST_P(PresenceFaults, AFullStoreIsReadAllTheSame) {
 }
 
 // The connection is lost while an answer is awaited.
-TEST_P(ServerFaults, AServerThatDiesAmidAnOperation) {
+TEST_P(ServerFaults, AServerCrashFailsAllPendingOperationsAndTheStoreRecovers) {
   PresenceStore* store = Open();
   session_->ExpectWorks(store);
   place_->Freeze();
@@ -121,7 +121,7 @@ TEST_P(ServerFaults, ARestartBetweenTwoOperationsIsNoError) {
   session_->ExpectWorks(store);
 }
 
-TIMING_TEST_P(ServerFaults, AnAddressThatSwallowsPacketsGetsTwoSeconds, kStoreStall) {
+TIMING_TEST_P(ServerFaults, ConnectingToABlackHoleTimesOutAfterTwoSeconds, kStoreStall) {
   session_->RunClocks();
   const fixtures::BlackHole hole;
   PresenceStore* store = session_->Open(WithPort(place_->Url(), hole.port()));
@@ -165,7 +165,7 @@ TEST_P(ServerFaults, AChangedPasswordIsFoundByAStoreThatReadsItsUrlAgain) {
   session_->ExpectWorks(uninformed);
 }
 
-TEST_P(ServerFaults, AUrlThatCannotBeReadOrHasChanged) {
+TEST_P(ServerFaults, AnUnreadableOrIncompatibleUrlFailsUntilItIsCorrected) {
   const fixtures::BlackHole former;
   absl::StatusOr<DatastoreUrl> current = absl::FailedPreconditionError("cannot read the.secret");
   PresenceStore* store =
