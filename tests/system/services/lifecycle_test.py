@@ -221,7 +221,7 @@ class LifecycleTest(RackTest):
         self.addCleanup(app.close_port)
         return app
 
-    def test_all_agents_agree_with_the_fates(self):
+    def test_all_agents_report_the_expected_state_after_each_kind_of_exit(self):
         truth = {}
         for fate, candidates in FATES.items():
             # `muster run` is the most common way, so it gets every fate that it can have.

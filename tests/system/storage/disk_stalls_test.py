@@ -193,22 +193,22 @@ class DiskStallsTest(RackTest):
         print(f"TEST_SEED={SEED}: {KILLS_PER_TEST} kills, {counts[False]} events "
               f"acknowledged without a warning, {counts[True]} with one")
 
-    def test_kills_during_a_freeze(self) -> None:
+    def test_kills_during_a_freeze_lose_no_event_silently(self) -> None:
         self.kill_repeatedly("", freezes=True)
 
-    def test_kills_during_slow_fsyncs(self) -> None:
+    def test_kills_during_slow_fsyncs_lose_no_event_silently(self) -> None:
         self.kill_repeatedly(SYNC, freezes=False)
 
-    def test_kills_during_a_slow_creation_of_the_database(self) -> None:
+    def test_kills_during_a_slow_creation_of_the_database_lose_no_event_silently(self) -> None:
         self.kill_repeatedly(CREATION, freezes=False)
 
-    def test_kills_during_a_frozen_creation_of_the_database(self) -> None:
+    def test_kills_during_a_frozen_creation_of_the_database_lose_no_event_silently(self) -> None:
         self.kill_repeatedly(CREATION, freezes=True)
 
-    def test_kills_during_a_slow_checkpoint(self) -> None:
+    def test_kills_during_a_slow_checkpoint_lose_no_event_silently(self) -> None:
         self.kill_repeatedly(CHECKPOINT, freezes=False)
 
-    def test_kills_during_a_frozen_checkpoint(self) -> None:
+    def test_kills_during_a_frozen_checkpoint_lose_no_event_silently(self) -> None:
         self.kill_repeatedly(CHECKPOINT, freezes=True)
 
     @timing.test(limit=0.05)  # the agent waits only 200 ms for a write
