@@ -147,9 +147,9 @@ class TimingFixture : public testing::TestWithParam<int> {
   int steps_ = 0;
 };
 
-TIMING_TEST_F(TimingFixture, IsNewInEachAttempt, kAlwaysStalled) { Step(); }
+TIMING_TEST_F(TimingFixture, IsRecreatedForEachAttempt, kAlwaysStalled) { Step(); }
 
-TIMING_TEST_P(TimingFixture, HasItsParameter, kAlwaysStalled) {
+TIMING_TEST_P(TimingFixture, KeepsItsTestParameterInEachAttempt, kAlwaysStalled) {
   EXPECT_EQ(GetParam(), 7);
   Step();
 }
