@@ -123,7 +123,7 @@ TEST_F(NameTableTest, SrvWeightsAreScaledIfAnyInstanceHasOne) {
   EXPECT_EQ(weights_with(0, 0), (std::vector{1, 1}));
 }
 
-TEST_F(NameTableTest, UpGoesBeforeDrainingAndDownIsNeverAnswered) {
+TEST_F(NameTableTest, UpInstancesArePreferredToDrainingOnesAndDownOnesAreOmitted) {
   Set(1, {Of("web", kDraining)});
   Set(2, {Of("web"), Of("web", kUp, {}, 81)});
   Set(3, {Of("db"), Of("web", api::ServiceStatus::kUnknown)});
@@ -149,7 +149,7 @@ TEST_F(NameTableTest, TagsSelectByValueAndCaseIsIgnored) {
   EXPECT_EQ(Web("replica"), "n1=10.0.0.1:80");
 }
 
-TEST_F(NameTableTest, KeptServersCountAsUpAndMakeTheAnswerStale) {
+TEST_F(NameTableTest, InstancesOfUnreachableMembersCountAsUpAndMakeTheAnswerStale) {
   Set(1, {Of("web")});
   Set(2, {Of("web", kDown, {{"role", "old"}})});
   Keep(2, true, Of("web", kUp, {{"role", "old"}}));
@@ -159,7 +159,7 @@ TEST_F(NameTableTest, KeptServersCountAsUpAndMakeTheAnswerStale) {
   EXPECT_EQ(Web("new"), "n2=10.0.0.2:80");
 }
 
-TEST_F(NameTableTest, TheLastListStaysWhileTheAgentWarns) {
+TEST_F(NameTableTest, TheLastNonEmptyListIsServedAsStaleWhileTheAgentWarns) {
   Set(1, {Of("db"), Of("web", kUp, {{"zone", "a"}})});
   Set(2, {Of("web")});
   Set(3, {Of("web")});
@@ -180,7 +180,7 @@ TEST_F(NameTableTest, TheLastListStaysWhileTheAgentWarns) {
   EXPECT_EQ(Web(), "stale");
 }
 
-TEST_F(NameTableTest, OnlyAFormerMemberAnswersBeforeItKnowsAllServices) {
+TEST_F(NameTableTest, OnlyARestartedMemberAnswersBeforeItsServicesAreSynchronized) {
   for (const bool was_member : {false, true}) {
     table_ = NameTable(was_member);
     sets_.clear();
@@ -207,7 +207,7 @@ TEST_F(NameTableTest, AnswersFollowTheAddressAndTheNameOfAMember) {
   EXPECT_EQ(Node("new"), "new=10.0.0.11:7946");
 }
 
-TEST_F(NameTableTest, MembersWithOneName) {
+TEST_F(NameTableTest, ASharedNameResolvesToItsLiveMembersAndAnIdSuffixSelectsOne) {
   Set(1, {Of("web")});
   Member(2, "N1");
   EXPECT_EQ(Node("n1"), "=10.0.0.1:7946 =10.0.0.2:7946");
@@ -225,7 +225,7 @@ TEST_F(NameTableTest, MembersWithOneName) {
   EXPECT_EQ(table_.failed_members(), 0u);
 }
 
-TEST_F(NameTableTest, NamesWithDots) {
+TEST_F(NameTableTest, SuffixesOfDottedNamesExistAndInvalidNamesAreListed) {
   Set(1, {Of("a..b"), Of("api.eu.web")});
   Member(2, "n2.example.org");
   Member(3, std::string(64, 'x'));
@@ -243,7 +243,7 @@ TEST_F(NameTableTest, NamesWithDots) {
   EXPECT_FALSE(table_.FindService("web", "", {}).is_suffix);
 }
 
-TEST_F(NameTableTest, TheEndOfATagWithDotsIsAParent) {
+TEST_F(NameTableTest, ASuffixOfADottedTagIsAnEmptyNonTerminal) {
   Set(1, {Of("web", kUp, {{"version", "V1.12.3"}})});
   Set(2, {Of("web", kDown, {{"version", "v1.4"}})});
   for (const char* tag : {"3", "12.3"}) EXPECT_TRUE(table_.FindService("web", tag, {}).is_suffix);
@@ -277,7 +277,7 @@ class NearNamesTest : public NameTableTest {
   }
 };
 
-TEST_F(NearNamesTest, AllZonesCountBelowTheMinimum) {
+TEST_F(NearNamesTest, AllZonesAreUsedIfTheLocalZoneHasTooFewInstances) {
   Set(1, {Of("web"), Of("web", kUp, {}, 81)});
   Set(2, {Of("web")});
   const std::string all = "n1=10.0.0.1:80 n1=10.0.0.1:81 n2=10.0.0.2:80";
@@ -286,7 +286,7 @@ TEST_F(NearNamesTest, AllZonesCountBelowTheMinimum) {
   EXPECT_EQ(Web(), all);
 }
 
-TEST_F(NearNamesTest, AFarServerThatIsUpGoesBeforeANearOneThatDrains) {
+TEST_F(NearNamesTest, ARemoteInstanceThatIsUpIsPreferredToALocalOneThatIsDraining) {
   Set(1, {Of("web", kDraining)});
   Set(2, {Of("web")});
   EXPECT_EQ(Near(), "n2=10.0.0.2:80");
@@ -294,7 +294,7 @@ TEST_F(NearNamesTest, AFarServerThatIsUpGoesBeforeANearOneThatDrains) {
   EXPECT_EQ(Near(), "n1=10.0.0.1:80 n2=10.0.0.2:80");
 }
 
-TEST_F(NearNamesTest, TheTagFiltersFirstAndIsNotTheZone) {
+TEST_F(NearNamesTest, TheTagFilterAppliesFirstAndAnInstancesZoneTagIsIgnored) {
   Set(1, {Of("web", kUp, {{"role", "replica"}})});
   Set(2, {Of("web", kUp, {{"role", "primary"}, {"zone", "fra"}})});
   EXPECT_EQ(Near(), "n1=10.0.0.1:80");
@@ -309,7 +309,7 @@ TEST_F(NearNamesTest, FollowsTheZonesOfMembersAndOfThisHost) {
   EXPECT_EQ(Near(), "n3=10.0.0.3:80");
 }
 
-TEST_F(NearNamesTest, KeptServersCountAndOnlyThoseInTheAnswerMakeItStale) {
+TEST_F(NearNamesTest, InstancesOfUnreachableMembersMakeOnlyAnswersWithThemStale) {
   Set(1, {Of("web")});
   Keep(2, true, Of("web"), "fra");
   EXPECT_EQ(Near(), "n1=10.0.0.1:80") << "the zone of a known member counts";
@@ -317,7 +317,7 @@ TEST_F(NearNamesTest, KeptServersCountAndOnlyThoseInTheAnswerMakeItStale) {
   EXPECT_EQ(Near(2), "stale n1=10.0.0.1:80 =10.0.0.9:80");
 }
 
-TEST_F(NearNamesTest, TheLastListStaysNear) {
+TEST_F(NearNamesTest, TheStaleFallbackListStillPrefersTheLocalZone) {
   for (const uint32_t n : {1, 2}) Set(n, {Of("web")});
   Stand(true, "cut off");
   for (const uint32_t n : {1, 2}) Set(n, {});
@@ -331,7 +331,7 @@ TEST_F(NearNamesTest, AnAddressThatTwoZonesOfferIsNear) {
   EXPECT_EQ(Near(), "=10.9.0.1:80");
 }
 
-TEST_F(NearNamesTest, OnlyTheIpVersionOfThisHostFallsBackByItself) {
+TEST_F(NearNamesTest, OnlyTheHostsOwnIpVersionFallsBackToOtherZonesSeparately) {
   Set(1, {Of("web")});
   Set(2, {WebAt("fd00::2")});
   for (const Family family : {Family::kAny, Family::kV4, Family::kV6}) {
@@ -343,7 +343,7 @@ TEST_F(NearNamesTest, OnlyTheIpVersionOfThisHostFallsBackByItself) {
   EXPECT_EQ(Near(1, "", Family::kAny), "n1=10.0.0.1:80");
 }
 
-TEST_F(NameTableTest, TheRoomForAnAnswerIsThereBeforeItsQuery) {
+TEST_F(NameTableTest, ALookupDoesNotReallocateTheAnswerBuffer) {
   api::ServiceSet many = {Of("db")};
   for (uint16_t port = 1; port < 64; ++port) many.push_back(Of("web", kUp, {}, port));
   Set(1, many);
@@ -451,7 +451,7 @@ TEST_F(DnsKeeperTest, FollowsServicesAndMembers) {
   EXPECT_TRUE(Until(first, "n2.node", "missing"));
 }
 
-TEST_F(DnsKeeperTest, AFailedMemberKeepsItsNameAndTheServerThatStillAccepts) {
+TEST_F(DnsKeeperTest, AFailedMemberAndItsInstanceThatAcceptsConnectionsStillResolve) {
   const Agent& first = Start(1);
   NameTable none(false);
   dns::Server program(loop_.get(), {Address::V4(0x7f000001, 0)}, &none);  // any TCP port
@@ -526,7 +526,7 @@ class DnsDoctorTest : public testing::Test {
   bool is_silent_ = false;
 };
 
-TEST_F(DnsDoctorTest, AsksTheAgentAndThenAsProgramsDo) {
+TEST_F(DnsDoctorTest, QueriesTheAgentAndThenTheSystemResolver) {
   EXPECT_EQ(Check("dns"),
             "the agent resolves n1.node.muster.internal at 127.0.0.1:" + port_ + " | ");
   known_["n1.node.muster.internal."] = patient_.own_address;
@@ -537,14 +537,14 @@ TEST_F(DnsDoctorTest, AsksTheAgentAndThenAsProgramsDo) {
   EXPECT_EQ(Check("resolver"), "applications can resolve n1.node.muster.internal | ");
 }
 
-TEST_F(DnsDoctorTest, DoesNotWaitForEver) {
+TEST_F(DnsDoctorTest, TimesOutIfTheAgentOrTheResolverDoesNotRespond) {
   is_silent_ = true;
   server_.SetPaused(true);
   EXPECT_NE(Check("dns", 20).find("no response within 20ms | allow UDP"), std::string::npos);
   EXPECT_EQ(Check("resolver", 20), "none");
 }
 
-TEST_F(DnsDoctorTest, PrintsTheFileForTheResolverOfTheHost) {
+TEST_F(DnsDoctorTest, SuggestsTheConfigForTheInstalledResolver) {
   Write("etc/resolv.conf", "# by hand\nnameserver 127.0.0.1\n");
   Write("etc/unbound/unbound.conf", "");
   ExpectIn("resolver", "stub-zone:\n  name: \"consul\"\n  stub-addr: 127.0.0.1@" + port_);
@@ -563,7 +563,7 @@ TEST_F(DnsDoctorTest, PrintsTheFileForTheResolverOfTheHost) {
   ExpectIn("resolver", "[Delegate]" + lines);
 }
 
-TEST_F(DnsDoctorTest, FindsTheTrapOfResolvedAlsoIfTheLookUpWorks) {
+TEST_F(DnsDoctorTest, ReportsAConflictingSystemdResolvedServerEvenIfTheLookupWorks) {
   Write("etc/resolv.conf", "nameserver 127.0.0.53\n");
   Write("etc/systemd/resolved.conf", "[Resolve]\n#DNS=10.0.0.1\nDNS = 10.0.0.53\n");
   ExpectIn("resolver", "the agent conflicts with DNS=10.0.0.53 in /etc/systemd/resolved.conf");
@@ -576,7 +576,7 @@ TEST_F(DnsDoctorTest, FindsTheTrapOfResolvedAlsoIfTheLookUpWorks) {
   EXPECT_EQ(Check("resolver"), "applications can resolve n1.node.muster.internal | ");
 }
 
-TEST_F(DnsDoctorTest, FindsTheTrapsOfResolvConfAlsoIfTheLookUpWorks) {
+TEST_F(DnsDoctorTest, ReportsHarmfulResolvConfOptionsEvenIfTheLookupWorks) {
   known_ = {{"n1.node.muster.internal.", patient_.own_address},
             {"n1.node.consul.", patient_.own_address}};
   const std::string local = "nameserver 127.0.0.1\n";
@@ -594,7 +594,7 @@ TEST_F(DnsDoctorTest, FindsTheTrapsOfResolvConfAlsoIfTheLookUpWorks) {
   ExpectIn("resolver", "in /etc/resolv.conf\nsearch near.consul ec2.internal");
 }
 
-TEST_F(DnsDoctorTest, ListsNamesThatDnsCannotCarry) {
+TEST_F(DnsDoctorTest, ListsNamesThatAreInvalidInDns) {
   EXPECT_TRUE(Check("names").ends_with("| "));
   patient_.own_name = "a..b";
   patient_.not_carried = {"member a..b", "service .web"};

@@ -192,7 +192,7 @@ TEST(ForeignKeysTest, AJsonFileGetsAHintForEachKeyButShowsNoValue) {
   for (const std::string& line : problems) EXPECT_EQ(line.find("hunter2"), std::string::npos);
 }
 
-TEST(ForeignKeysTest, KeysOfMusterAreNotCalledForeign) {
+TEST(ForeignKeysTest, MustersOwnKeysGetNoMigrationHint) {
   EXPECT_THAT(ProblemsOf("key_file = '/k'\n"), ElementsAre());  // the caller reports the typo
   EXPECT_THAT(ProblemsOf(R"({"bind": "::", "tags": {}})"),
               ElementsAre(HasSubstr("this looks like JSON")));

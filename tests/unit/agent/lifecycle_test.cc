@@ -104,7 +104,7 @@ class SteppedAgent : public Lifecycle::Steps {
   bool is_leaving_ = false, has_left_ = false, is_api_closed_ = false, api_knows_leave_ = false;
 };
 
-TEST(LifecycleTest, RestartsStepByStepAndRunsOnIfTheProgramIsNotReplaced) {
+TEST(LifecycleTest, ARestartRunsItsStepsInOrderAndResumesIfExecFails) {
   SteppedAgent agent;
   agent.Restart();
   EXPECT_EQ(agent.lifecycle.state(), Lifecycle::State::kRestarting);
@@ -114,7 +114,7 @@ TEST(LifecycleTest, RestartsStepByStepAndRunsOnIfTheProgramIsNotReplaced) {
   EXPECT_EQ(agent.lifecycle.state(), Lifecycle::State::kRunning);
 }
 
-TEST(LifecycleTest, RunsOnAfterABadProgramOrABadDisk) {
+TEST(LifecycleTest, KeepsRunningIfTheNewBinaryOrTheDiskFailsBeforeARestart) {
   for (const bool is_disk : {false, true}) {
     SteppedAgent agent;
     if (is_disk) agent.disk = absl::InternalError("full");
@@ -128,7 +128,7 @@ TEST(LifecycleTest, RunsOnAfterABadProgramOrABadDisk) {
   }
 }
 
-TEST(LifecycleTest, KeepsItsProgramIfTheDiskHangsUnlessItHasLeftItsCluster) {
+TEST(LifecycleTest, AHungDiskCancelsTheExecUnlessTheAgentHasLeftItsCluster) {
   for (const bool has_left : {false, true}) {
     SteppedAgent agent;
     agent.disk_hangs = true;
@@ -141,7 +141,7 @@ TEST(LifecycleTest, KeepsItsProgramIfTheDiskHangsUnlessItHasLeftItsCluster) {
   }
 }
 
-TEST(LifecycleTest, EndsWithAnErrorIfItCannotRunOn) {
+TEST(LifecycleTest, ExitsWithAnErrorIfItCannotResumeAfterAFailedExec) {
   for (const bool has_left : {false, true}) {
     SteppedAgent agent;
     agent.changes_cluster = has_left;
@@ -216,7 +216,7 @@ TEST_P(AtEachStepTest, ASecondRestartIsRefused) {
   EXPECT_EQ(agent_.Count("replace"), 1u);
 }
 
-TEST_P(BeforeItLeavesTest, ALeaveOfTheApiStops) {
+TEST_P(BeforeItLeavesTest, ALeaveThroughTheApiStopsTheAgent) {
   agent_.LeaveByApi();
   EndAll();
   ExpectStop(ExitCode::kOk);

@@ -320,12 +320,12 @@ Action ActionFor(const std::vector<Contact>& contacts, Holder holder = {}) {
   return Decide(holder, contacts).action;
 }
 
-TEST(OwnershipRuleTest, OnlyAStrangerMustReply) {
+TEST(OwnershipRuleTest, WaitsForAnUnknownContactButNotForAFormerPeer) {
   EXPECT_EQ(ActionFor({{IdOf(1)}}), Action::kWait);
   EXPECT_EQ(ActionFor({{IdOf(1), Contact::Known::kFormerPeer}}), Action::kShare);
 }
 
-TEST(OwnershipRuleTest, AnOlderVersionIsAcceptedIfItIsAFormerPeerOrBringsNothing) {
+TEST(OwnershipRuleTest, DataIsSharedWithAnOlderAgentOnlyIfItIsAFormerPeerOrEmpty) {
   Contact older{IdOf(1), Contact::Known::kStranger, Contact::Reply::kOlderVersion};
   EXPECT_EQ(ActionFor({older}, {.id = {}, .is_shared = true}), Action::kShare);
   older.answer.has_data = true;
@@ -334,7 +334,7 @@ TEST(OwnershipRuleTest, AnOlderVersionIsAcceptedIfItIsAFormerPeerOrBringsNothing
   EXPECT_EQ(ActionFor({older}), Action::kShare);
 }
 
-TEST(OwnershipRuleTest, AnEstablishedClusterWithoutDataGetsNone) {
+TEST(OwnershipRuleTest, DataIsArchivedOnJoiningAnEstablishedClusterWithoutData) {
   Contact one{IdOf(1), Contact::Known::kStranger, Contact::Reply::kAnswer};
   Contact other{IdOf(2), Contact::Known::kStranger, Contact::Reply::kAnswer};
   one.answer.first_peer = other.id;
@@ -342,7 +342,7 @@ TEST(OwnershipRuleTest, AnEstablishedClusterWithoutDataGetsNone) {
   EXPECT_EQ(ActionFor({one, other}), Action::kArchive);
 }
 
-TEST(OwnershipRuleTest, OnlyAFormerPeerMayHaveSetValuesAlone) {
+TEST(OwnershipRuleTest, DataIsArchivedIfAContactHasOwnValuesUnlessItIsAFormerPeer) {
   Contact other{IdOf(1), Contact::Known::kStranger, Contact::Reply::kAnswer};
   other.answer.has_data = other.answer.has_journal = other.answer.had_values = true;
   other.answer.first_peer = IdOf(0);
@@ -351,7 +351,7 @@ TEST(OwnershipRuleTest, OnlyAFormerPeerMayHaveSetValuesAlone) {
   EXPECT_EQ(ActionFor({other}), Action::kInvite);
 }
 
-TEST(OwnershipRuleTest, AFormerPeerShowsThatAForgottenOriginIsTheSame) {
+TEST(OwnershipRuleTest, DataIsSharedIfAnotherContactRecognizesAnUnknownOrigin) {
   Contact invited{IdOf(1), Contact::Known::kStranger, Contact::Reply::kAnswer};
   invited.answer.stage = OriginStage::kShared;
   invited.answer.origin = IdOf(3);
@@ -363,7 +363,7 @@ TEST(OwnershipRuleTest, AFormerPeerShowsThatAForgottenOriginIsTheSame) {
   EXPECT_EQ(ActionFor({invited, peer}), Action::kShare);
 }
 
-TEST(OwnershipRuleTest, OnlyAnEvidentMoveNeedsNoReview) {
+TEST(OwnershipRuleTest, ArchivedValuesNeedAReviewUnlessTheHostClearlyMoved) {
   EXPECT_FALSE(NeedsReview({}));
   EXPECT_FALSE(NeedsReview({.has_values = true, .is_replaced = true}));
   EXPECT_TRUE(NeedsReview({.has_values = true}));
@@ -373,7 +373,7 @@ TEST(OwnershipRuleTest, OnlyAnEvidentMoveNeedsNoReview) {
 }
 
 // Other versions read these texts, so they never change.
-TEST(OriginMessagesTest, TheTextsAreFixed) {
+TEST(OriginMessagesTest, TheWireFormatIsStableAndMalformedMessagesAreRejected) {
   const std::string one = "00000000000000010000000000000001";
   const std::string two = "00000000000000020000000000000001";
   const std::string question = "origin 1 " + one + " 612062 -";

@@ -106,7 +106,7 @@ TEST_F(QueryHandlersTest, HandlersOfEventsGetNoQuery) {
   EXPECT_EQ(AnswerTo(Arrive("a")).status, Status::kNoHandler);
 }
 
-TEST_F(QueryHandlersTest, AHandlerOfQueriesGetsOnlyTheEventsThatItNames) {
+TEST_F(QueryHandlersTest, AQueryHandlerGetsOnlyTheEventTypesThatItLists) {
   Start({Shell("", "cat >> only"), Shell("", "cat >> both", {"query", "user"})});
   EXPECT_EQ(agent_.backend.events.cursors().size(), 1u);
   for (int i = 0; i < 2; ++i) agent_.backend.events.Arrive("a");
@@ -115,7 +115,7 @@ TEST_F(QueryHandlersTest, AHandlerOfQueriesGetsOnlyTheEventsThatItNames) {
   EXPECT_EQ(temp_.Read("only"), "");
 }
 
-TEST_F(QueryHandlersTest, TagsAreThoseOfTheAskingMember) {
+TEST_F(QueryHandlersTest, TheTagFilterAppliesToTheMemberThatSentTheQuery) {
   HandlerConfig config = Shell("", "true");
   config.tags = {"role=web"};
   Start({config});
@@ -139,7 +139,7 @@ TEST_F(QueryHandlersTest, AnAnswerHasUpTo64KiB) {
   }
 }
 
-TEST_F(QueryHandlersTest, AProgramNeedsNoTurnOfTheLoopToPrintItsAnswer) {
+TEST_F(QueryHandlersTest, AHandlerCanWrite64KiBWhileTheEventLoopIsBlocked) {
   Start({Shell("", "head -c 65536 /dev/zero | dd obs=2049 && touch printed")});
   Flood("a", 1);
   ASSERT_EQ(started_.size(), 1u);
@@ -165,7 +165,7 @@ TEST_F(QueryHandlersTest, FailuresAreNamedWithoutSecrets) {
   EXPECT_EQ(handlers_->stats().failed, 4u);
 }
 
-TEST_F(QueryHandlersTest, TheLogAndTheDoctorKnowOfAFailure) {
+TEST_F(QueryHandlersTest, AFailureIsLoggedOnceAndReportedByDoctorUntilASuccess) {
   Start({Shell("", "echo private; echo no such key >&2; test -e well")});
   AnswerTo(Arrive("a"));
   for (int i = 0; i < 2; ++i) AnswerTo(Arrive("a"));
@@ -177,7 +177,7 @@ TEST_F(QueryHandlersTest, TheLogAndTheDoctorKnowOfAFailure) {
   EXPECT_EQ(log_.Count("private"), 0);
 }
 
-TEST_F(QueryHandlersTest, AProgramThatCouldNotStartAnswersLater) {
+TEST_F(QueryHandlersTest, AHandlerThatCouldNotStartIsRetried) {
   const std::string program = temp_.Write("program", "#!/bin/sh\necho late\n", 0755);
   const int writer = open(program.c_str(), O_WRONLY | O_CLOEXEC);  // so it cannot be run
   Start({{{"query"}, "", {}, {program}}});
@@ -191,7 +191,7 @@ TEST_F(QueryHandlersTest, AProgramThatCouldNotStartAnswersLater) {
   EXPECT_EQ(handlers_->stats().failed, 0u);
 }
 
-TEST_F(QueryHandlersTest, OneProgramStartsInEachTurn) {
+TEST_F(QueryHandlersTest, OneHandlerStartsPerLoopIteration) {
   Start({Shell("", kUntilGo)});
   for (int i = 0; i < 3; ++i) Arrive("a");
   for (size_t turn = 0; turn <= 3; ++turn) {
@@ -216,7 +216,7 @@ TEST_F(QueryHandlersTest, ASlowHandlerLeavesRoomForOtherNamesAndForEvents) {
   EXPECT_TRUE(loop_.RunUntil([&] { return answers_.size() == last_id_; }));
 }
 
-TEST_F(QueryHandlersTest, QueriesWaitInOrderUnlessTheyAreOver) {
+TEST_F(QueryHandlersTest, QueuedQueriesRunInOrderUnlessTheyHaveEnded) {
   Start({Shell("", kUntilGo)});
   Flood("a", 7);
   for (const uint64_t id : {uint64_t{1}, uint64_t{6}}) Report({.kind = Kind::kOver, .id = id});
@@ -227,7 +227,7 @@ TEST_F(QueryHandlersTest, QueriesWaitInOrderUnlessTheyAreOver) {
   EXPECT_EQ(answers_.size(), 5u);
 }
 
-TEST_F(QueryHandlersTest, AStopKillsProgramsAndTheAskingMemberHearsIt) {
+TEST_F(QueryHandlersTest, AStopKillsHandlersAndFailsTheirQueries) {
   Start({Shell("slow", kUntilGo), Shell("quick", "true")});
   Flood("slow", 5);
   Stop();
@@ -240,7 +240,7 @@ TEST_F(QueryHandlersTest, AStopKillsProgramsAndTheAskingMemberHearsIt) {
   EXPECT_EQ(started_.size(), 5u) << "the waiting one was dropped";
 }
 
-TEST(QueryHandlerSettingsTest, MistakesAreNamed) {
+TEST(QueryHandlerSettingsTest, AnInvalidNameAndTooManyHandlersAreReported) {
   const HandlerConfig good{{"query"}, "a", {}, {"/bin/true"}};
   HandlerConfig bad_name = good;
   bad_name.name = "[a";

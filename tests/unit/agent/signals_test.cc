@@ -11,7 +11,7 @@
 namespace muster::agent {
 namespace {
 
-TEST(SignalsTest, AreReadFromTheLoopAfterTheHold) {
+TEST(SignalsTest, AreDeliveredOnTheLoopOnlyAfterRelease) {
   Signals::Block();
   runtime::Loop loop;
   Signals signals;

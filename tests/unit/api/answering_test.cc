@@ -44,7 +44,7 @@ TEST_F(AnsweringTest, AProgramGetsItsQueriesAndAnswersEachOnce) {
   EXPECT_EQ(stream_->Read(), " ");
 }
 
-TEST_F(AnsweringTest, AnIdOfAnotherRunAnswersNothing) {
+TEST_F(AnsweringTest, AMalformedIdOrOneFromAnEarlierProcessIsRejected) {
   Arrive(17);
   for (const char* id : {"2-17", "17", "3-017", "3-", "x"}) {
     EXPECT_EQ(Answer(id, "{}")->status(), 404) << id;
@@ -98,14 +98,14 @@ TEST_F(AnsweringTest, QueriesFailIfTheProgramDoesNotRead) {
   EXPECT_EQ(ReadEvents(stream_).at(0)["id"], "3-65");
 }
 
-TEST_F(AnsweringTest, AQueryWhoseTimeIsOverIsNotSent) {
+TEST_F(AnsweringTest, AnExpiredQueryIsNotDelivered) {
   Arrive(1);
   Advance(kQueryTimeout);
   Arrive(2);
   EXPECT_EQ(ReadEvents(stream_).at(1)["id"], "3-2");
 }
 
-TEST_F(AnsweringTest, TheProgramTakesQueriesOnlyWhileItsStreamLives) {
+TEST_F(AnsweringTest, AClientReceivesQueriesOnlyWhileItsStreamIsOpen) {
   EXPECT_TRUE(is_taker());
   stream_->source.reset();
   EXPECT_FALSE(is_taker());

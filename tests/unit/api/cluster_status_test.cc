@@ -9,7 +9,7 @@
 namespace muster::api {
 namespace {
 
-TEST(ClusterStatus, HasARowForEachMemberThatHasNotLeftAndTheSums) {
+TEST(ClusterStatus, ListsEachMemberThatHasNotLeftAndTheTotals) {
   ServiceHarness harness;
   FakeBackend& backend = harness.backend;
   for (const char* name : {"n2", "n3", "n4", "n5"}) backend.AddMember(name);
@@ -53,7 +53,7 @@ TEST(ClusterStatus, HasARowForEachMemberThatHasNotLeftAndTheSums) {
             R"("sums":{"services":4,"services_up":3,"bytes_out":"150","bytes_in":"15"}})");
 }
 
-TEST(ClusterStatus, HasItsOwnLimits) {
+TEST(ClusterStatus, LimitsItsTimeoutAndConcurrencySeparatelyFromUserQueries) {
   ServiceHarness harness;
   EXPECT_EQ(harness.Get("/v1/status/all?timeout=11m")->status(), 400);
   const auto first = harness.Get("/v1/status/all"), second = harness.Get("/v1/status/all");

@@ -34,7 +34,7 @@ class NameWaitTest : public testing::Test, protected ServiceHarness {
   ExchangePtr Join() { return Call("POST", "/v1/join", R"({"addresses":["10.0.0.7"]})"); }
 };
 
-TEST_F(NameWaitTest, AReadWaitsForTheNameAndThenForItsList) {
+TEST_F(NameWaitTest, AReadWaitsUntilTheNameIsFreeAndItsListIsSynchronized) {
   const auto services = GetAs("curl/7.88.1", "/v1/services");
   Advance(kTolerance);
   EXPECT_FALSE(services->answered());
@@ -69,7 +69,7 @@ TEST_F(NameWaitTest, TheWaitEndsIfThePeerStopsResponding) {
   EXPECT_EQ(members->status(), 200);
 }
 
-TEST_F(NameWaitTest, TheTimeoutOfTheClientHolds) {
+TEST_F(NameWaitTest, TheWaitEndsBeforeTheClientsTimeout) {
   auto members = std::make_shared<FakeExchange>("GET", "/v1/members");
   auto join = std::make_shared<FakeExchange>("POST", "/v1/join");
   join->sent.body = R"({"addresses":["10.0.0.7"]})";
@@ -120,7 +120,7 @@ TEST_F(NameWaitTest, ALateJoinRequestDoesNotDisruptAnAgentThatIsAlone) {
   EXPECT_EQ(Retrying("GET", "/v1/services")->status(), 200);
 }
 
-TEST_F(NameWaitTest, AJoinOutlastsItsUsualLimit) {
+TEST_F(NameWaitTest, AJoinThatWaitsForTheNameOutlastsItsUsualTimeout) {
   const auto join = Join();
   Advance(kTolerance);
   backend.join_result("10.0.0.7", Address::V4(0x0a000007, 7946), {});

@@ -52,7 +52,7 @@ class AskingTest : public testing::Test, protected ServiceHarness {
   }
 };
 
-TEST_F(AskingTest, TheAnswerComesAtTheEndWithEachMemberByName) {
+TEST_F(AskingTest, TheResponseIsSentAtTheEndWithResultsSortedByMemberName) {
   const ExchangePtr call = Ask(R"(, "payload": "x", "members": ["web-*"], "timeout": "2s")");
   EXPECT_EQ(last().query.name, "version");
   EXPECT_EQ(last().query.payload, "x");
@@ -97,7 +97,7 @@ TEST_F(AskingTest, AStreamHasEachResultAsItComesAndThenTheCounts) {
   EXPECT_TRUE(call->source->finished());
 }
 
-TEST(QueryShapes, EachStatusHasItsWordAndADetailOfItsOwn) {
+TEST(QueryShapes, EachStatusHasAResultNameAndItsOwnDetail) {
   const std::tuple<Became, std::string, std::string> cases[] = {
       {Became::kFailed, "failed", "handler failed"},
       {Became::kNoHandler, "no_handler", "[[handler]]"},
@@ -138,7 +138,7 @@ TEST_F(AskingTest, ChoosesEachMemberThatIsUpOnce) {
   EXPECT_EQ(AskedBy(R"(, "tags": ["role=mail"])"), "404 no live member has the tag 'role=mail'");
 }
 
-TEST_F(AskingTest, ANamedMemberThatIsNotUpIsGone) {
+TEST_F(AskingTest, ANamedMemberThatIsNotUpIsReportedAsGone) {
   backend.members[3].state = wire::State::kFailed;
   const Json answer = ParseJson(Ask(R"(, "members": ["db-1"])")->Read()).value();
   EXPECT_TRUE(backend.asking.asked.empty());
@@ -182,7 +182,7 @@ TEST_F(AskingTest, TheLargestPayloadFitsABodyInAnyForm) {
   EXPECT_EQ(last().query.payload.size(), kQueryBytesMax);
 }
 
-TEST_F(AskingTest, AQueryCountsUntilItsReaderHasEverythingOrIsGone) {
+TEST_F(AskingTest, AQueryHoldsItsSlotUntilTheClientHasReadItOrDisconnects) {
   std::vector<ExchangePtr> calls;
   for (size_t i = 0; i < kUserQueriesMax; ++i) {
     calls.push_back(Ask());
@@ -201,7 +201,7 @@ TEST_F(AskingTest, AQueryCountsUntilItsReaderHasEverythingOrIsGone) {
   EXPECT_FALSE(Ask()->answered());
 }
 
-TEST_F(AskingTest, AnErrorHoldsNoPlace) {
+TEST_F(AskingTest, ARejectedQueryHoldsNoSlot) {
   backend.asking.refusal = Error(errors::kBusy, "no lane");
   const ExchangePtr call = Ask("", "?stream=1");
   EXPECT_EQ(call->status(), 429);
@@ -209,7 +209,7 @@ TEST_F(AskingTest, AnErrorHoldsNoPlace) {
   EXPECT_EQ(service.context().queries.size(), 0u);
 }
 
-TEST_F(AskingTest, AHeartbeatFindsAClientThatIsGone) {
+TEST_F(AskingTest, AHeartbeatDetectsADisconnectedClientAndCancelsItsQuery) {
   const ExchangePtr call = Ask(R"(, "timeout": "10m")");
   Advance(Duration::Seconds(10));
   EXPECT_FALSE(last().handle.expired());
@@ -255,7 +255,7 @@ class TenPieces : public LazyAnswer {
   int made = 0;
 };
 
-TEST(LazyAnswerTest, MakesOnlyWhatIsRead) {
+TEST(LazyAnswerTest, GeneratesOnlyThePiecesThatAreRead) {
   LazyAnswer::List open;
   TenPieces answer(&open, {});
   std::string text(100, ' ');
@@ -291,7 +291,7 @@ TEST_F(AskingTest, TheMetricsCountQueriesAndResults) {
   }
 }
 
-TEST_F(AskingTest, EventsAndHistoryNameTheRightWay) {
+TEST_F(AskingTest, TheEventTypeQueryIsRejectedWithAHintToTheQueriesRoute) {
   for (const char* target : {"/v1/events?type=user,query", "/v1/history?type=query"}) {
     const ExchangePtr call = Get(target);
     EXPECT_EQ(call->status(), 400);

@@ -71,7 +71,7 @@ class SharedAnswers : public testing::Test, protected ServiceHarness {
   }
 };
 
-TEST_F(SharedAnswers, ReadersOfOneListShareItsText) {
+TEST_F(SharedAnswers, ReadersOfOneListShareItsResponseBuffer) {
   const std::vector<std::string> targets = {"/v1/members?", "/v1/members?tag=role&",
                                             "/v1/members/n2?", "/v1/status?", "/v1/services?"};
   std::vector<ExchangePtr> calls;
@@ -87,7 +87,7 @@ TEST_F(SharedAnswers, ReadersOfOneListShareItsText) {
   EXPECT_EQ(OwnBytes(Get("/v1/sd/prometheus"), Get("/v1/sd/prometheus")), 0u);
 }
 
-TEST_F(SharedAnswers, AChangeWritesOnlyItsPartOfTheList) {
+TEST_F(SharedAnswers, AChangeReserializesOnlyItsPartOfTheList) {
   AddMembers(1500);
   const auto before = Get("/v1/members");
   SetTag(700, "web");
@@ -103,7 +103,7 @@ TEST_F(SharedAnswers, AChangeWritesOnlyItsPartOfTheList) {
   EXPECT_EQ(Get("/v1/members")->answer->body, after->answer->body) << "as if it were written anew";
 }
 
-TEST_F(SharedAnswers, PagesAreRightWhereverAPieceEnds) {
+TEST_F(SharedAnswers, PaginationIsCorrectAtBlockBoundaries) {
   AddMembers(200);
   const Json all = Get("/v1/members")->body()["members"];
   Roster roster(backend);
@@ -142,7 +142,7 @@ TEST_F(SharedAnswers, RoundTripsAreAtMostASecondOld) {
   EXPECT_EQ(waiting->body()["members"][1]["rtt_ms"], 24);
 }
 
-TEST_F(SharedAnswers, WhatChangesWithoutAVersionShowsAtOnce) {
+TEST_F(SharedAnswers, UnversionedChangesAreVisibleImmediately) {
   const Json member = Get("/v1/members")->body()["members"][0];
   const Json web = Get("/v1/services")->body()["services"][0];
   backend.clock_step_us = 3'600'000'000;
@@ -156,7 +156,7 @@ TEST_F(SharedAnswers, WhatChangesWithoutAVersionShowsAtOnce) {
   EXPECT_EQ(Get("/v1/members")->body()["not_back"], 4);
 }
 
-TEST_F(SharedAnswers, AWaitThatEndsWritesNothing) {
+TEST_F(SharedAnswers, ALongPollThatTimesOutReusesTheCachedResponse) {
   for (const std::string target : {"/v1/members?", "/v1/services?name=web&"}) {
     AddMembers(3);
     const auto first = Get(target + "wait=0s&index=0");
@@ -238,7 +238,7 @@ TEST_F(SharedAnswers, AWarningWakesReadersOfServicesOnceAndThenWithEachHeartbeat
   EXPECT_EQ(next->status(), 200);
 }
 
-TEST_F(SharedAnswers, ListsWithoutReadersAreDropped) {
+TEST_F(SharedAnswers, CachedListsWithoutReadersAreEvicted) {
   const Topics& topics = service.context().topics;
   Get("/v1/members");
   EXPECT_TRUE(service.NextDeadline().is_never()) << "a short list is not worth a wake-up";

@@ -9,7 +9,7 @@
 namespace muster::api {
 namespace {
 
-TEST(TransferError, EachCauseHasARemedyOfItsOwn) {
+TEST(TransferError, EachCauseSuggestsADifferentFix) {
   const Error all[] = {
       TransferError(CURLE_COULDNT_CONNECT, ECONNREFUSED, ""),
       TransferError(CURLE_COULDNT_CONNECT, ENETUNREACH, ""),

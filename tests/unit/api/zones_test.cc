@@ -65,7 +65,7 @@ class LostZones : public testing::Test, protected ServiceHarness {
   }
 };
 
-TEST_F(LostZones, AllMembersFailTogether) {
+TEST_F(LostZones, AZoneIsLostOnlyIfAllItsMembersFailTogether) {
   Fail("ams", {20, 22, 21});
   EXPECT_EQ(Found(), kAms);
   for (const wire::State state : {wire::State::kAlive, wire::State::kSuspect}) {
@@ -74,7 +74,7 @@ TEST_F(LostZones, AllMembersFailTogether) {
   }
 }
 
-TEST_F(LostZones, NoFalseAlarm) {
+TEST_F(LostZones, SingleScatteredOrPlannedFailuresAreNotAZoneLoss) {
   Fail("", {0, 0, 0});
   Fail("one", {0});
   Fail("apart", {-7200, -3600, 0});
@@ -93,7 +93,7 @@ TEST_F(LostZones, TheOwnZoneIsNeverLost) {
   EXPECT_EQ(Found(), "");
 }
 
-TEST_F(LostZones, ALongToleranceSpreadsTheVerdicts) {
+TEST_F(LostZones, ALongerToleranceWidensTheWindowForAZoneLoss) {
   Fail("ams", {0, 150});
   EXPECT_EQ(Found(), "");
   backend.status_view.tolerance = Duration::Seconds(60);
@@ -124,7 +124,7 @@ TEST_F(LostZones, AnEarlierFailureOrAnAbsenceDoesNotHideTheLoss) {
   EXPECT_EQ(Found(), finding);
 }
 
-TEST_F(LostZones, HostsThatAnswerHaveALinkAndPower) {
+TEST_F(LostZones, TheSuggestedCauseFollowsTheFailureReasonsOfTheMembers) {
   Fail("a", {0}, wire::Reason::kProcessGone);
   Fail("a", {0}, wire::Reason::kProcessFrozen);
   Fail("b", {0}, wire::Reason::kProcessGone);
@@ -154,14 +154,14 @@ TEST_F(LostZones, IfAllOtherZonesGoAtOnceTheOwnLinkIsSuspected) {
   EXPECT_EQ(whys(), Texts(2, "its network link or its power may be down"));
 }
 
-TEST_F(LostZones, AnAgentThatIsCutOffBlamesNoZone) {
+TEST_F(LostZones, AnIsolatedAgentReportsNoLostZone) {
   Fail("ams", {20, 22, 21});
   backend.status_view.own.is_isolated = true;
   EXPECT_EQ(Found(), "");
   EXPECT_EQ(Check("zones").result, "skipped");
 }
 
-TEST_F(LostZones, Status) {
+TEST_F(LostZones, StatusShowsTheLocalZoneAndTheLostZones) {
   EXPECT_EQ(Get("/v1/status")->body()["zone"], "fra");
   EXPECT_FALSE(Get("/v1/status")->body().contains("lost_zones"));
   Fail("ams", {20, 22, 21});
@@ -177,7 +177,7 @@ TEST_F(LostZones, DoctorCountsLiveMembersWithoutAZone) {
   EXPECT_EQ(Check("zones").finding, "members are up in fra; note: no zone is set on 1 member");
 }
 
-TEST_F(LostZones, DoctorSaysItOnce) {
+TEST_F(LostZones, DoctorReportsALostZoneInOnlyOneCheck) {
   Fail("old", {-3600});
   EXPECT_EQ(Check("zones").finding, "members are up in fra; note: no member is up in old");
   backend.members.pop_back();
@@ -204,7 +204,7 @@ TEST_F(LostZones, WhyNamesTheZoneUnlessTheMemberHasACauseOfItsOwn) {
   EXPECT_NE(cause.find("Note: zone ams: its last 3 live members"), std::string::npos) << cause;
 }
 
-TEST_F(LostZones, MetricsTakeAnyName) {
+TEST_F(LostZones, MetricsEscapeZoneNames) {
   Fail("a\"b\\", {0, 0});
   Fail("\xff", {0});
   Fail("", {0});

@@ -12,7 +12,7 @@
 namespace muster {
 namespace {
 
-TEST(Error, KeepsItsPartsInAStatusWhateverTheyContain) {
+TEST(Error, RoundTripsThroughAStatusEvenIfItsFieldsContainSeparators) {
   const Error sent =
       Error(errors::kBadSetting, "a; b", "c\nd; try: e", "f; g").WithSetting("--name");
   const absl::StatusOr<int> carried = sent;
@@ -29,7 +29,7 @@ TEST(Error, APlainStatusHasAGeneralCodeAndNoRemedy) {
   EXPECT_TRUE(absl::Status(Error()).ok());
 }
 
-TEST(Error, CallersAddToItAndKeepTheRemedyOfTheCause) {
+TEST(Error, AddingContextKeepsTheOriginalRemedy) {
   const Error cause(errors::kDiskFull, "no space", "free some");
   EXPECT_EQ(
       cause.During("cannot write a").During("cannot start").At("web-1").OrTry("pray"),
@@ -46,7 +46,7 @@ TEST(SystemError, EachCauseHasItsOwnRemedyAndAnUnknownOneHasNone) {
   EXPECT_EQ(SystemError(EACCES).remedy, "");
 }
 
-TEST(OlderErrors, TheSentencesOfReleasedAgentsGetCodes) {
+TEST(OlderErrors, ErrorMessagesOfOlderAgentsAreMappedToCodes) {
   EXPECT_EQ(ReadOlderJoinError("10.0.0.1:7946: the cluster is sealed, and this agent has no key "
                                "(this agent runs muster 0.9.0); start it with --key-file")
                 .code,

@@ -28,7 +28,7 @@ std::string RandomBase64(Rng* rng, size_t bytes) {
   return absl::Base64Escape(raw);
 }
 
-TEST(HideSecretsTest, LeavesASettingOfSystemdButNoTextWithTheLengthOfAKey) {
+TEST(HideSecretsTest, KeepsASystemdSettingButHidesTextWithTheLengthOfAKey) {
   EXPECT_EQ(HideSecrets("add RestrictAddressFamilies= here"), "add RestrictAddressFamilies= here");
   EXPECT_EQ(HideSecrets("SixteenBytesWithPaddin=="), "<hidden>");
   EXPECT_EQ(HideSecrets("ThirtytwoBytesThatSomebodyWroteWithoutChanc="), "<hidden>");
@@ -63,7 +63,7 @@ TEST(HideSecretsTest, HidesTokensOfCommonForms) {
   EXPECT_EQ(HideSecrets("/home/ann/0123456789abcdef0123456789abcdef01234567"), "<hidden>");
 }
 
-TEST(HideSecretsTest, KeepsWhatPeopleNeedToRead) {
+TEST(HideSecretsTest, KeepsIdsPathsHostNamesAndTimestamps) {
   for (const char* text :
        {"id=5f0c1a2b3c4d5e6f7a8b9c0d1e2f3a4b", "8f14e45f-ceea-467f-a8d5-1b2c3d4e5f60",
         "/tmp/tmp.aB3xY7zQ1w/5f0c1a2b3c4d5e6f7a8b9c0d1e2f3a4b/agent.sock",

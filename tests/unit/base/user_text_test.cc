@@ -14,7 +14,7 @@ std::string ValueIn(std::string_view bytes) {
   return value.ok() ? std::string(*value) : "error: " + std::string(value.status().message());
 }
 
-TEST(UserTextTest, AValueIsFoundHoweverItsFileWasSaved) {
+TEST(UserTextTest, AValueIsReadDespiteBomLineEndingsWhitespaceAndComments) {
   for (const std::string_view bytes :
        {"a#b", "a#b\n", "\xef\xbb\xbf\x61#b\r\n", "  a#b\t\n\n", "# of 2026\r\n\r\na#b # old\r\n",
         "\xc2\xa0\x61#b\xc2\xa0\n", "# note\ra#b\r", "a#b\t#note"}) {
@@ -30,7 +30,7 @@ TEST(UserTextTest, AnErrorNeverShowsTheValue) {
             "error: line 3 contains a second value; remove it, or comment it out with '#'");
 }
 
-TEST(UserTextTest, WideEncodingsAreNamed) {
+TEST(UserTextTest, Utf16AndUtf32AreRejectedByName) {
   const auto error = [](const char* bytes) {
     return std::string(UserText({bytes, 4}).status().message());
   };

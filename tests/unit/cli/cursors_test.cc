@@ -5,7 +5,7 @@ namespace {
 
 using CursorsTest = CommandTest;
 
-TEST_F(CursorsTest, ListShowsReadersAndTheEnd) {
+TEST_F(CursorsTest, ListShowsReadersAndExpiry) {
   const std::string job = R"({"name":"job-1","after":"3-7","readers":0,)"
                           R"("last_read":"2026-11-20T11:59:57.000Z",)"
                           R"("expires":"2026-11-20T12:00:09.000Z"})";
@@ -22,7 +22,7 @@ TEST_F(CursorsTest, ListShowsReadersAndTheEnd) {
   EXPECT_EQ(agent_.requests().back(), "GET /v1/cursors?name=%2A");
 }
 
-TEST_F(CursorsTest, RemoveSaysWhatStays) {
+TEST_F(CursorsTest, RemoveReportsCursorsThatAreStillInUse) {
   agent_.On("DELETE /v1/cursors/job-%2A", R"({"removed":["job-1","job-2"],"in_use":["job-3"]})");
   EXPECT_EQ(OutputOf("cursors remove job-*"), "2 cursors removed\n");
   EXPECT_EQ(err_, "the cursor 'job-3' was not removed, because it is in use\n");

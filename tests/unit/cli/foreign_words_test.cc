@@ -172,11 +172,11 @@ void ExpectForeignHints(std::span<const ForeignLine> lines) {
   }
 }
 
-TEST(ForeignWordsTest, Serf) { ExpectForeignHints(kSerfLines); }
+TEST(ForeignWordsTest, SerfCommandsGetAHint) { ExpectForeignHints(kSerfLines); }
 
-TEST(ForeignWordsTest, Consul) { ExpectForeignHints(kConsulLines); }
+TEST(ForeignWordsTest, ConsulCommandsGetAHint) { ExpectForeignHints(kConsulLines); }
 
-TEST(ForeignWordsTest, GuessesOfNewUsers) { ExpectForeignHints(kGuessedLines); }
+TEST(ForeignWordsTest, CommandsThatNewUsersGuessGetAHint) { ExpectForeignHints(kGuessedLines); }
 
 }  // namespace
 }  // namespace muster::cli

@@ -54,7 +54,7 @@ TEST_F(LastListTest, InstancesThatFailTogetherAreRestored) {
   EXPECT_EQ(Listed("134"), "");
 }
 
-TEST_F(LastListTest, OnlyTheLastListStaysWithoutAFailingCheck) {
+TEST_F(LastListTest, AnEarlierInstanceIsRestoredOnlyWhileItFailsItsCheck) {
   Up(0, "123");
   Up(1, "3");
   Up(2, "");
@@ -134,7 +134,7 @@ TEST_F(LastListTest, ATakeoverWhileTheAgentDidNotRespondIsNoticed) {
   EXPECT_EQ(Listed("", {Other('1', Phase::kHealthy, 100)}), "");
 }
 
-TEST_F(LastListTest, ASecondNameOfTheSameApplicationIsNoTakeover) {
+TEST_F(LastListTest, ASecondServiceNameOfTheSameApplicationIsNotATakeover) {
   Up(0, "12");
   Up(10, "");
   EXPECT_EQ(Listed("12", {Other('1', Phase::kHealthy, -5), Other('2', Phase::kBroken, 9)}), "12");
@@ -156,7 +156,7 @@ TEST_F(LastListTest, AFormerServiceTakesOverOnlyWhenItReturns) {
   EXPECT_EQ(Listed("", {Other('1', Phase::kHealthy, 20)}), "");
 }
 
-TEST_F(LastListTest, TheNextFeedContinuesAnOutage) {
+TEST_F(LastListTest, ARestartedFeedKeepsTheSavedListDuringAnOutage) {
   Up(0, "123");
   Up(1, "23");
   Up(2, "");

@@ -83,7 +83,7 @@ TEST_F(QueryTest, TheLargestGroupComesFirst) {
                                       "STREAM /v1/queries?stream=1"}));
 }
 
-TEST_F(QueryTest, TheRequestHasAllChoicesAndTheCommandWaitsLonger) {
+TEST_F(QueryTest, TheRequestHasAllOptionsAndTheClientWaitsBeyondTheTimeout) {
   Script({Answered("a", "")});
   agent_.On("GET /v1/members", MembersJson(1, ThreeMembers()));
   OutputOf("query v hi --tag role=web --member a,b* --member 10.0.1.11 --timeout 1m");
@@ -118,7 +118,7 @@ TEST_F(QueryTest, StandardInputIsSentByteForByteUpToTheLimit) {
   EXPECT_TRUE(HasPart(err_, "the payload has more than 65536 bytes"));
 }
 
-TEST_F(QueryTest, BadOptionsAskNobody) {
+TEST_F(QueryTest, InvalidOptionsSendNoRequest) {
   for (const char* line : {"query a*b", "query v --member ,", "query v --timeout 11m",
                            "query v --timeout 0s", "status --all --check"}) {
     EXPECT_EQ(Run(line), ExitCode::kUsage) << line;
@@ -126,7 +126,7 @@ TEST_F(QueryTest, BadOptionsAskNobody) {
   EXPECT_EQ(agent_.requests(), Words());
 }
 
-TEST_F(QueryTest, EachMemberIsAccountedFor) {
+TEST_F(QueryTest, EachKindOfResultIsListedAndExplained) {
   api::QueryResultAnswer failed = Missed("b", "failed");
   failed.exit_code = 3;
   failed.payload = "half";
@@ -163,7 +163,7 @@ TEST_F(QueryTest, ASilentMemberGivesExitCode4InEachFormat) {
   EXPECT_TRUE(HasPart(err_, "  failed: c; silent: b\n"));
 }
 
-TEST_F(QueryTest, TheOddHostStandsOutAmongTenThousand) {
+TEST_F(QueryTest, OneDifferingResponseAmongTenThousandIsShown) {
   Results results;
   for (int i = 1; i <= 10'000; ++i) {
     results.push_back(Answered(absl::StrCat("n", i), i == 77 ? "old" : "new"));
@@ -205,7 +205,7 @@ TEST_F(QueryTest, OneLineOf64KiBFitsTheWindow) {
   EXPECT_TRUE(HasPart(out_, "xy\n"));
 }
 
-TEST_F(QueryTest, OddAnswersStayTextAndNeverLookTheSame) {
+TEST_F(QueryTest, BinaryAndControlBytesAreEscapedAndResponsesStayDistinguishable) {
   Script({Answered("a", ""), Answered("b", std::string("\x89PNG\0\0\0\1\2", 9)),
           Answered("c", "\x1b[2Jx\r"), Answered("d", "caf\xe9 au lait"), Answered("e", "a\tb"),
           Answered("f", "a\tb ")});
@@ -242,7 +242,7 @@ TEST_F(QueryTest, TheDefaultTimeoutGrowsAbove20000Members) {
   EXPECT_TRUE(HasPart(agent_.requests()[4], "25000ms"));
 }
 
-TEST_F(QueryTest, AnOldAgentIsNotTakenForAnEmptyChoice) {
+TEST_F(QueryTest, AnAgentWithoutQueriesIsReportedAsTooOldInsteadOfAsNoMatch) {
   agent_.On("STREAM /v1/queries", Refusal(404, "unknown path"));
   agent_.On("POST /v1/queries", Refusal(404, "unknown path"));
   agent_.On("GET /v1/status/all", Refusal(404, "unknown path"));
@@ -255,7 +255,7 @@ TEST_F(QueryTest, AnOldAgentIsNotTakenForAnEmptyChoice) {
   EXPECT_EQ(Run("query v --tag a=b"), ExitCode::kNoMatch);
 }
 
-TEST(ListNamesTest, ItCountsWhatItLeavesOut) {
+TEST(ListNamesTest, SortsNamesAndCountsTheOmittedOnes) {
   EXPECT_EQ(ListNames({"n10", "n2", "n1", "n3"}, 4), "n1, n2, n3, n10");
   EXPECT_EQ(ListNames({"n10", "n2", "n1", "n3", "n4"}, 4), "n1, n2 and 3 more");
 }
@@ -290,7 +290,7 @@ TEST_F(StatusOfAllTest, AMemberThatWasNotUpHasARowButIsNoError) {
   EXPECT_EQ(CountOf(OutputOf("status --all -o jsonl"), "}\n"), 3u);
 }
 
-TEST_F(StatusOfAllTest, AMemberThatIsUpMustAnswer) {
+TEST_F(StatusOfAllTest, ALiveMemberThatDoesNotRespondIsAnError) {
   Script(R"("asked":3)", R"(,{"name":"d","status":"alive","result":"too_old"})");
   Script(R"("asked":3,"timed_out":true)", R"(,{"name":"d","status":"suspect","result":"silent"})");
   EXPECT_EQ(Run("status --all"), ExitCode::kError);

@@ -36,7 +36,7 @@ TEST(SimCostTest, FitsMeasuredRuns) {
             "about 18 min (18 min of it for startup) and 7.2 GiB of memory");
 }
 
-TEST(SimCostTest, TheRefusalNamesASizeThatFits) {
+TEST(SimCostTest, TheMemoryErrorSuggestsAClusterSizeThatFits) {
   const MemoryRoom room = {int64_t{6} << 30, "'ulimit -v'", "raise it"};
   const std::optional<Failure> refusal = CheckMemory(PlanWith(20'000), room);
   ASSERT_TRUE(refusal);
@@ -76,7 +76,7 @@ TEST(MemoryRoomTest, TheTightestLimitCounts) {
   EXPECT_EQ(after("proc/self/limits", "Max data size  1000  unlimited  bytes\n"), "0 'ulimit -d'");
 }
 
-TEST(OutOfMemoryDeathTest, AFailedAllocationEndsWithTheFailure) {
+TEST(OutOfMemoryDeathTest, AFailedAllocationExitsWithTheConfiguredError) {
   const std::new_handler before = std::get_new_handler();
   {
     const OutOfMemoryExit guard({errors::kFailed, "no memory", "", "use less"});

@@ -51,7 +51,7 @@ TEST_F(TableFitTest, NoLineIsWiderThanTheWindow) {
   }
 }
 
-TEST_F(TableFitTest, AListIsCutVisibly) {
+TEST_F(TableFitTest, ATruncatedListIsMarkedAsTruncated) {
   EXPECT_EQ(At(80, Table::Fit::kList),
             "NAME                                STATUS  ADDRESS         TAGS\n"
             "web-1                               alive   10.0.1.11:7946  role=web\n"
@@ -67,7 +67,7 @@ TEST_F(TableFitTest, AListIsCutVisibly) {
   EXPECT_TRUE(HasPart(At(45, Table::Fit::kList), "Truncated to fit"));
 }
 
-TEST_F(TableFitTest, WideLosesNothing) {
+TEST_F(TableFitTest, WideFormatTruncatesNothing) {
   options_.format = Format::kWide;
   EXPECT_EQ(At(60, Table::Fit::kList),
             "NAME     web-1\nSTATUS   alive\nADDRESS  10.0.1.11:7946\nTAGS     role=web\n\n"
@@ -80,7 +80,7 @@ TEST_F(TableFitTest, WideLosesNothing) {
       HasPart(At(94, Table::Fit::kList), Wide(13) + ",\n" + std::string(60, ' ') + "role=db\n"));
 }
 
-TEST_F(TableFitTest, ProgramsGetTheWholeTable) {
+TEST_F(TableFitTest, NothingIsTruncatedWithoutATerminalOfKnownWidth) {
   const std::string whole = At(1000, Table::Fit::kList);
   EXPECT_EQ(std::count(whole.begin(), whole.end(), '\n'), 4);
   is_guess_ = true;

@@ -20,7 +20,7 @@ std::string Times(const std::string& text, int count) {
 }
 
 // A string that is misread would hide the key behind it, or its content would count.
-TEST(TomlLimitsTest, StringsAndCommentsEndWhereTomlEndsThem) {
+TEST(TomlLimitsTest, NestingIsNotCountedInsideStringsAndComments) {
   const std::string marks = Times(".[{", 40);
   const std::string deep = Times("a.", 40) + "a = 1";
   for (std::string text :
@@ -36,7 +36,7 @@ TEST(TomlLimitsTest, StringsAndCommentsEndWhereTomlEndsThem) {
   EXPECT_EQ(FactOf("k = '''\n" + marks + "\n'''"), "");
 }
 
-TEST(TomlLimitsTest, OnlyHeadersAndDotsInKeysAreTables) {
+TEST(TomlLimitsTest, OnlyHeadersAndDottedKeysCountTowardsTheTableLimit) {
   const std::string full = Times("[[event]]\nk = [[1.5], {a = 2.5}]\n", 100'000);
   EXPECT_EQ(FactOf(full), "");
   for (const char* more : {"[t]", "a.b = 1", "k = {a.b = 1}"}) {

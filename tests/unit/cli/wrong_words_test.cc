@@ -22,7 +22,7 @@ Failure RefusalOfLine(const std::string& line) {
   return failure != nullptr ? *failure : Failure();
 }
 
-TEST(WrongWordsTest, TheRemedyIsTheLineThatWasMeant) {
+TEST(WrongWordsTest, TheHintSuggestsTheIntendedCommand) {
   const std::pair<const char*, std::string> cases[] = {
       {"stop", "leave"},
       {"--agent /a.sock stop", "leave --agent /a.sock"},
@@ -73,7 +73,7 @@ TEST(WrongWordsTest, TheErrorNamesTheWrongWord) {
 }
 
 // Without it, the remedy would hit this host.
-TEST(WrongWordsTest, ANameIsNeverLeftOut) {
+TEST(WrongWordsTest, AHintNeverDropsTheMemberNameFromACommand) {
   EXPECT_EQ(RefusalOfLine("stop web-2").remedy, "muster force-leave --evict web-2");
   EXPECT_EQ(RefusalOfLine("stop web-2 web-3").remedy, "muster leave --help");
   EXPECT_EQ(RefusalOfLine("stop --all").remedy, "muster leave --help");
@@ -91,7 +91,7 @@ TEST(WrongWordsTest, SecretsAreNotRepeated) {
 
 using VerbAsNameTest = CommandTest;
 
-TEST_F(VerbAsNameTest, AnEmptyListSaysSo) {
+TEST_F(VerbAsNameTest, AnEmptyResultNotesThatTheVerbWasTreatedAsAName) {
   agent_.On("GET /v1/members?name=list", MembersJson(1, {}));
   EXPECT_EQ(OutputOf("members list"), "0 members\n");
   EXPECT_EQ(err_, "note: 'list' is treated as a name; to list everything, run 'muster members'\n");

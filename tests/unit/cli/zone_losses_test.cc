@@ -86,7 +86,7 @@ TEST_F(ZoneHistory, EachLossHasItsLine) {
   EXPECT_EQ(Losses(), 4u);
 }
 
-TEST_F(ZoneHistory, AMemberThatWasUpThenSpeaksAgainstALoss) {
+TEST_F(ZoneHistory, AZoneIsNotLostIfOneOfItsMembersWasUpAtTheTime) {
   Fail(0, "ams1");
   Fail(0, "ams2");
   EXPECT_EQ(Losses(), 1u);
@@ -111,7 +111,7 @@ TEST_F(ZoneHistory, FailuresFarApartAreNoLoss) {
   EXPECT_EQ(Losses(), 0u);
 }
 
-TEST_F(ZoneHistory, AnAgentThatIsCutOffBlamesNoZone) {
+TEST_F(ZoneHistory, AnIsolatedAgentReportsNoLostZone) {
   At(0, "self.isolated").isolated = true;
   Fail(6, "ams1");
   Fail(6, "ams2");
@@ -149,14 +149,14 @@ std::string StatusWithLostZones(int zones, int failed) {
   return api::DumpJson(api::ToJson(status));
 }
 
-TEST_F(ZoneStatus, ALostZoneIsANoteInPlaceOfTheRemark) {
+TEST_F(ZoneStatus, ALostZoneReplacesTheMassFailureNote) {
   agent_.On("GET /v1/status", StatusWithLostZones(1, 3));
   EXPECT_TRUE(HasPart(OutputOf("status"), "Zone       fr\\x1b\n"));
   EXPECT_TRUE(HasPart(out_, "Lost       zone \\x1b: lost\n"));
   EXPECT_EQ(OutputOf("status --check"), "ok: 1 of 1 peers agree; note: zone \\x1b: lost\n");
 }
 
-TEST_F(ZoneStatus, TheRemarkStaysIfOthersFailedToo) {
+TEST_F(ZoneStatus, TheMassFailureNoteStaysIfOtherMembersFailedToo) {
   agent_.On("GET /v1/status", StatusWithLostZones(7, 22));
   EXPECT_TRUE(HasPart(OutputOf("status --check"), "note: most failed; note: zone"));
   EXPECT_TRUE(HasPart(out_, "note: 2 more lost zones;"));

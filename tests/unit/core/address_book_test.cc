@@ -40,7 +40,7 @@ std::vector<wire::Update> MemoryIn(const AddressBook& book) {
   return memory;
 }
 
-TEST(AddressBookTest, OfFormerSelvesOnlyTheNewestStaysAndNoListBringsTheOthersBack) {
+TEST(AddressBookTest, OnlyTheNewestTombstoneOfANameStaysAndGossipDoesNotRestoreOthers) {
   std::vector<wire::Update> selves;
   for (const uint64_t n : {4u, 6u, 5u, 3u}) {
     wire::Update& self = selves.emplace_back(LeaveOf(n));
@@ -58,7 +58,7 @@ TEST(AddressBookTest, OfFormerSelvesOnlyTheNewestStaysAndNoListBringsTheOthersBa
   for (const uint64_t n : {3u, 6u}) EXPECT_EQ(h.StateOf(n), State::kLeft) << n;
 }
 
-TEST(AddressBookTest, ALeaveOutranksItsRunAfterItsTombstoneHasEnded) {
+TEST(AddressBookTest, ALeaveOverridesUpdatesOfItsEpochAfterItsTombstoneExpires) {
   PartHarness h;
   AddressBook book(&h.turn, h.view, {});
   book.OnExpired(Tombstone(h, LeaveOf(1)));
@@ -70,7 +70,7 @@ TEST(AddressBookTest, ALeaveOutranksItsRunAfterItsTombstoneHasEnded) {
   EXPECT_TRUE(book.Forgotten().empty()) << "nobody dials it";
 }
 
-TEST(AddressBookTest, TheNextRunKnowsAHiddenLeaveButNotItsMember) {
+TEST(AddressBookTest, AnExpiredLeaveStillAppliesAfterARestartWithoutListingTheMember) {
   PartHarness h;
   AddressBook book(&h.turn, h.view, {});
   book.OnExpired(Tombstone(h, LeaveOf(1)));
@@ -85,7 +85,7 @@ TEST(AddressBookTest, TheNextRunKnowsAHiddenLeaveButNotItsMember) {
   EXPECT_EQ(next.StateOf(1), State::kPruned);
 }
 
-TEST(AddressBookTest, TheOldestLeaveMakesRoom) {
+TEST(AddressBookTest, TheOldestLeaveIsEvictedAtTheTombstoneLimit) {
   Options options;
   options.tombstones_max = 2;
   PartHarness h(options);
@@ -107,7 +107,7 @@ TEST(AddressBookTest, ForgottenAndRememberedMembersAreDialledByTheirIds) {
   for (const uint64_t n : {1u, 2u, 3u, 39u}) EXPECT_EQ(book.IdAt(h.AddressOf(n)), IdOf(n));
 }
 
-TEST(AddressBookTest, ARemovalMeansTheRunThatTheLastRunKnew) {
+TEST(AddressBookTest, AForceLeaveAfterARestartAppliesOnlyToTheSavedEpoch) {
   NodeStart start;
   start.former = {Full(1, 5 * kFirst, State::kAlive)};
   NodeHarness h(Options(), 1, start);

@@ -7,7 +7,7 @@
 namespace muster::core {
 namespace {
 
-TEST(FreshnessTest, OnlyAnOlderMemberThatHasNotLeftNeedsNoLabel) {
+TEST(FreshnessTest, OnlyAnOlderMemberThatHasNotLeftMayOmitTheReplayLabel) {
   Options options;
   options.replays = Replays::kRefuse;
   PartHarness h(options);
@@ -32,7 +32,7 @@ TEST(FreshnessTest, OnlyAnOlderMemberThatHasNotLeftNeedsNoLabel) {
   EXPECT_FALSE(counts(0));
 }
 
-TEST(FreshnessTest, InALargeTableALabelIsForTheLatestLiveMemberAtTheAddress) {
+TEST(FreshnessTest, InALargeTableTheReplayLabelTargetsTheLatestMemberAtAnAddress) {
   Options options;
   options.replays = Replays::kRefuse;
   PartHarness h(options);

@@ -36,7 +36,7 @@ class NodeVersionsTest : public testing::Test {
   NodeHarness h_;
 };
 
-TEST_F(NodeVersionsTest, MoreIsPassedOnAndOutlivesACopyWithoutIt) {
+TEST_F(NodeVersionsTest, ExtensionAttributesAreRelayedAndSurviveAnUpdateWithoutThem) {
   h_.Gossip(kLater, {Running(kLater, "9.0.0 +ab", "zone")});
   const wire::Update full = PulledBy(kPeer);
   EXPECT_EQ(full.attributes->more, "zone");
@@ -48,7 +48,7 @@ TEST_F(NodeVersionsTest, MoreIsPassedOnAndOutlivesACopyWithoutIt) {
   EXPECT_EQ(PulledBy(kPeer).attributes->more, "zone");
 }
 
-TEST_F(NodeVersionsTest, TheMemberIsAskedForWhatAnOlderAgentDropped) {
+TEST_F(NodeVersionsTest, AttributesThatAnOlderAgentDroppedArePulledFromTheMember) {
   h_.Gossip(kOld, {Running(kLater, "9.0.0 +ab")});
   ASSERT_EQ(h_.Packets().size(), 1U);
   EXPECT_EQ(h_.Packets()[0].type, wire::PacketType::kPull);
@@ -57,7 +57,7 @@ TEST_F(NodeVersionsTest, TheMemberIsAskedForWhatAnOlderAgentDropped) {
   EXPECT_EQ(PulledBy(kPeer).attributes->more, "zone");
 }
 
-TEST_F(NodeVersionsTest, TheLevelIsThatOfTheOldestMemberThatHasNotLeft) {
+TEST_F(NodeVersionsTest, TheProtocolLevelIsThatOfTheOldestMemberThatHasNotLeft) {
   EXPECT_EQ(level(), wire::kOwnLevel);
   wire::Update old = Running(kOld, "0.1.0");
   for (const wire::State state :
@@ -72,7 +72,7 @@ TEST_F(NodeVersionsTest, TheLevelIsThatOfTheOldestMemberThatHasNotLeft) {
   EXPECT_EQ(level(), wire::kOwnLevel);
 }
 
-TEST_F(NodeVersionsTest, LevelsBeginWithVersions080And0100) {
+TEST_F(NodeVersionsTest, EachVersionMapsToItsProtocolLevel) {
   const MemberTable& table = h_.node().members();
   Incarnation incarnation = Running(kOld, "").incarnation;
   const auto run = [&](const std::string& version, wire::State state = wire::State::kAlive) {
@@ -113,7 +113,7 @@ TEST_F(NodeVersionsTest, LevelsBeginWithVersions080And0100) {
   EXPECT_EQ(level(), wire::kOwnLevel);
 }
 
-TEST_F(NodeVersionsTest, EachReaderGetsWhatItCanRead) {
+TEST_F(NodeVersionsTest, AnOlderPeerGetsOnlyTheFieldsThatItCanDecode) {
   wire::Update later = Running(kLater, "9.0.0");
   later.state = wire::State::kLeft;
   later.reason = wire::Reason::kOther;

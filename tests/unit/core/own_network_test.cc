@@ -54,14 +54,14 @@ class OwnNetworkTest : public testing::Test {
   int asked_[9] = {};
 };
 
-TEST_F(OwnNetworkTest, AWellHostSendsNothingOfItsOwn) {
+TEST_F(OwnNetworkTest, AHealthyHostSendsNoExtraProbes) {
   Live(20, All);
   EXPECT_EQ(h_.turn.stats.probes, 100u);
   EXPECT_TRUE(IsWell());
   EXPECT_EQ(h_.network.good_since(), At(0));
 }
 
-TEST_F(OwnNetworkTest, OneGoodLinkIsEnoughHoweverManyAreSilent) {
+TEST_F(OwnNetworkTest, OneGoodLinkKeepsAHostHealthyIfAllOthersAreUnresponsive) {
   const size_t pings = Live(40, First);
   EXPECT_GT(pings, 50u);
   EXPECT_LT(pings, 90u) << "a good link gets one more ping a period";
@@ -70,20 +70,20 @@ TEST_F(OwnNetworkTest, OneGoodLinkIsEnoughHoweverManyAreSilent) {
   EXPECT_TRUE(IsWell());
 }
 
-TEST_F(OwnNetworkTest, AHostThatLosesPacketsOnAllLinksIsSick) {
+TEST_F(OwnNetworkTest, AHostThatLosesPacketsOnAllLinksIsUnstable) {
   Live(20, Half(8));
   EXPECT_TRUE(h_.network.IsLossy());
   EXPECT_TRUE(h_.network.IsSick());
   EXPECT_TRUE(h_.network.good_since().is_never());
 }
 
-TEST_F(OwnNetworkTest, TheLossesOfItsOnlyLinkMayBeThoseOfTheOtherEnd) {
+TEST_F(OwnNetworkTest, PacketLossOnItsOnlyLinkDoesNotMakeAHostUnstable) {
   Live(20, Half(1));
   EXPECT_TRUE(h_.network.good_since().is_never());
   EXPECT_FALSE(h_.network.IsSick());
 }
 
-TEST_F(OwnNetworkTest, OneOutageIsNoSicknessButTwoAre) {
+TEST_F(OwnNetworkTest, TwoOutagesMakeAHostUnstableButOneDoesNot) {
   Live(30, None);
   EXPECT_TRUE(h_.network.is_isolated());
   EXPECT_FALSE(h_.network.IsSick());
@@ -104,20 +104,20 @@ TEST_F(OwnNetworkTest, OutagesThatAreFarApartDoNotAddUp) {
   EXPECT_FALSE(h_.network.IsSick());
 }
 
-TEST_F(OwnNetworkTest, AStallAndTheOutageThatFollowsItAreOneSpell) {
+TEST_F(OwnNetworkTest, AStallAndTheOutageThatFollowsItCountAsOneOutage) {
   h_.network.OnStall(Duration::Seconds(20));
   Live(20, None);
   EXPECT_FALSE(h_.network.IsSick());
 }
 
-TEST_F(OwnNetworkTest, AStallCountsFromHalfATolerance) {
+TEST_F(OwnNetworkTest, AStallCountsAsAnOutageFromHalfTheTolerance) {
   h_.network.OnStall(h_.turn.options.tolerance / 2 - Duration::Millis(1));
   EXPECT_EQ(h_.network.good_since(), At(0));
   h_.network.OnStall(h_.turn.options.tolerance / 2);
   EXPECT_TRUE(h_.network.good_since().is_never());
 }
 
-TEST_F(OwnNetworkTest, AHostThatHearsButIsNotHeardIsMuteAndThenCutOff) {
+TEST_F(OwnNetworkTest, AHostThatReceivesPacketsButNoAcksBecomesIsolated) {
   Live(5, None, true);
   EXPECT_FALSE(h_.network.is_deaf() || h_.network.is_isolated());
   EXPECT_FALSE(h_.network.OnPacket(h_.From(2), false)) << "a packet is no sign of life";
@@ -125,7 +125,7 @@ TEST_F(OwnNetworkTest, AHostThatHearsButIsNotHeardIsMuteAndThenCutOff) {
   EXPECT_TRUE(h_.network.is_isolated());
 }
 
-TEST_F(OwnNetworkTest, AHostThatOnlyGetsRefusalsIsDeaf) {
+TEST_F(OwnNetworkTest, AHostThatGetsOnlyRefusalsReceivesNothingButIsNotIsolated) {
   for (int second = 0; second < 6; ++second) {
     Live(1, None);
     h_.network.OnRefusal(IdOf(2), PartHarness::AddressOf(2));
@@ -133,7 +133,7 @@ TEST_F(OwnNetworkTest, AHostThatOnlyGetsRefusalsIsDeaf) {
   EXPECT_TRUE(h_.network.is_deaf() && !h_.network.is_isolated());
 }
 
-TEST_F(OwnNetworkTest, AfterOneOutageOnlyAnAnswerShowsThatNoOtherHasBegun) {
+TEST_F(OwnNetworkTest, AfterAnOutageEndingAProbationForFlappingNeedsAFreshAck) {
   h_.Pass(Duration::Seconds(1));
   EXPECT_TRUE(h_.network.ConfirmWell(wire::Reason::kFlapping, IdOf(1)));
   Live(5, None);
@@ -145,7 +145,7 @@ TEST_F(OwnNetworkTest, AfterOneOutageOnlyAnAnswerShowsThatNoOtherHasBegun) {
   EXPECT_TRUE(h_.network.ConfirmWell(wire::Reason::kFlapping, IdOf(1)));
 }
 
-TEST_F(OwnNetworkTest, OnlyAGoodLinkShowsThatItIsNotLossy) {
+TEST_F(OwnNetworkTest, EndingAProbationForPacketLossNeedsAGoodLink) {
   EXPECT_FALSE(h_.network.ConfirmWell(wire::Reason::kLossy, IdOf(1)));
   Live(2, All);
   EXPECT_TRUE(h_.network.ConfirmWell(wire::Reason::kLossy, IdOf(1)));

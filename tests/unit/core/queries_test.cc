@@ -81,7 +81,7 @@ class QueriesTest : public ::testing::Test {
   std::vector<PartHarness::Sent> packets_;
 };
 
-TEST(ParcelTest, TakesPiecesInAnyOrderAndIgnoresWrongOnes) {
+TEST(ParcelTest, ReassemblesFragmentsInAnyOrderAndIgnoresInvalidOnes) {
   std::string data;
   for (size_t i = 0; i < kQueryBytesMax; ++i) data.push_back(static_cast<char>(i % 251));
   const FragmentedPayload whole(std::string(kQueryLabelBytesMax, 'n'), data);
@@ -99,7 +99,7 @@ TEST(ParcelTest, TakesPiecesInAnyOrderAndIgnoresWrongOnes) {
   EXPECT_EQ(copy.data(), data);
 }
 
-TEST_F(QueriesTest, AccountsForEachMember) {
+TEST_F(QueriesTest, ReportsOneResultForEachMember) {
   h_.Meet(7);
   wire::Update old = Full(8, PartHarness::kFirst, wire::State::kAlive);
   old.attributes->agent = "0.9.0";
@@ -137,7 +137,7 @@ TEST_F(QueriesTest, AccountsForEachMember) {
   EXPECT_TRUE(queries_.next(TimePoint()).is_never());
 }
 
-TEST_F(QueriesTest, AsksASilentMemberOftenEnough) {
+TEST_F(QueriesTest, RetransmitsToAnUnresponsiveMemberABoundedNumberOfTimes) {
   h_.Meet(1);
   Begin(1);
   Run(kTimeout);
@@ -145,7 +145,7 @@ TEST_F(QueriesTest, AsksASilentMemberOftenEnough) {
   EXPECT_LE(Sent<Request>().size(), size_t{OpenQuery::kTriesMin + 5});
 }
 
-TEST_F(QueriesTest, AsksThisMemberWithoutADatagramAndEndsAtOnce) {
+TEST_F(QueriesTest, AQueryToTheLocalMemberSendsNoDatagramAndEndsImmediately) {
   const std::string payload(kQueryBytesMax, 'p'), answer(kQueryBytesMax, 'a');
   ASSERT_TRUE(queries_.Begin({"echo", payload, {IdOf(0)}, kTimeout}).ok());
   EXPECT_TRUE(h_.effects.empty());
@@ -173,7 +173,7 @@ TEST_F(QueriesTest, HasRoomForAnotherQueryAfterACancel) {
   EXPECT_EQ(Reports(Kind::kEnd).size(), kQueriesMax);
 }
 
-TEST_F(QueriesTest, TakesAQueryOnceAndRepeatsItsAnswer) {
+TEST_F(QueriesTest, RunsADuplicatedQueryOnceAndResendsItsResponse) {
   h_.Meet(1);
   Ask(1, 7, 2);
   Ask(1, 7, 2);
@@ -194,7 +194,7 @@ TEST_F(QueriesTest, TakesAQueryOnceAndRepeatsItsAnswer) {
   EXPECT_EQ(queries_.bytes().answering, 0u);
 }
 
-TEST_F(QueriesTest, SaysWhenNobodyWaitsAnyMore) {
+TEST_F(QueriesTest, ReportsAQueryAsOverWhenItIsSupersededOrTimesOut) {
   h_.Meet(1);
   Ask(1, 7, 1);
   Ask(1, 7, 2);
@@ -206,14 +206,14 @@ TEST_F(QueriesTest, SaysWhenNobodyWaitsAnyMore) {
   EXPECT_TRUE(Sent<Reply>().empty());
 }
 
-TEST_F(QueriesTest, RefusesAQueryForAnotherRun) {
+TEST_F(QueriesTest, RejectsAQueryAddressedToAnotherProcessOfThisMember) {
   h_.Meet(1);
   Receive(1, Request{{7, 1, 1}, kBoot + 1, 5000, FragmentedPayload("version", "").head()});
   EXPECT_TRUE(Reports(Kind::kQuery).empty());
   EXPECT_EQ(Sent<Progress>().at(0).stage, Progress::kOtherRun);
 }
 
-TEST_F(QueriesTest, IsBusyRatherThanForgetful) {
+TEST_F(QueriesTest, RepliesBusyInsteadOfEvictingOpenQueries) {
   h_.Meet(1);
   for (uint64_t lane = 1; lane <= 200; ++lane) Ask(1, lane, 1);
   const std::vector<QueryReport> taken = Reports(Kind::kQuery);

@@ -159,7 +159,7 @@ TEST_F(ServerTest, AnswersOverBothTransportsFromTheAddressThatWasAsked) {
   }
 }
 
-TEST_F(ServerTest, ATurnAnswersAtMost64DatagramsAndFewerLargeOnes) {
+TEST_F(ServerTest, OneLoopIterationAnswersAtMost64DatagramsAndFewerLargeOnes) {
   ASSERT_TRUE(Open().ok());
   Client client = Connect(SOCK_DGRAM);
   for (size_t id = 0; id < 100; ++id) client.Send(WebQuery(id));
@@ -195,7 +195,7 @@ TEST_F(ServerTest, BrokenQueriesHarmNoOthers) {
   EXPECT_EQ(server_->counters().refused, 6U);
 }
 
-TEST_F(ServerTest, Detail19SlowAndPipeliningClientsAreServedSideBySide) {
+TEST_F(ServerTest, SlowAndPipeliningClientsAreServedConcurrently) {
   ASSERT_TRUE(Open().ok());
   const Client silent = Connect(SOCK_STREAM);
   Client slow_writer = Connect(SOCK_STREAM);
@@ -256,7 +256,7 @@ TEST_F(ServerTest, ConnectionsAboveTheLimitWaitAndIdleOnesEnd) {
   }
 }
 
-TEST_F(ServerTest, TheNextServerAnswersWhatWaitedInTheSockets) {
+TEST_F(ServerTest, AServerThatInheritsTheSocketsAnswersTheQueuedQueries) {
   ASSERT_TRUE(Open().ok());
   const Address address = server_->address();
   const Server::Sockets passed = {dup(server_->sockets().udp), dup(server_->sockets().tcp)};
@@ -277,7 +277,7 @@ TEST_F(ServerTest, TheNextServerAnswersWhatWaitedInTheSockets) {
   EXPECT_EQ(Reply(tcp.Receive()).id, 2U);
 }
 
-TEST_F(ServerTest, SocketsOfAnotherAddressAreClosed) {
+TEST_F(ServerTest, InheritedSocketsOfAnotherAddressAreClosed) {
   ASSERT_TRUE(Open().ok());
   const Address old = server_->address();
   const Server::Sockets passed = {dup(server_->sockets().udp), dup(server_->sockets().tcp)};
@@ -289,7 +289,7 @@ TEST_F(ServerTest, SocketsOfAnotherAddressAreClosed) {
   EXPECT_TRUE(Open(old).ok());
 }
 
-TEST_F(ServerTest, ABusyPortOrAnAddressForOthersIsAnError) {
+TEST_F(ServerTest, ABusyPortOrANonLoopbackAddressIsAnError) {
   ASSERT_TRUE(Open().ok());
   const Address address = server_->address();
   const int udp = dup(server_->sockets().udp);

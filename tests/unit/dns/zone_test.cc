@@ -63,7 +63,7 @@ class ZoneTest : public ::testing::Test {
   Bytes out_ = Bytes(kMaxMessage);
 };
 
-TEST_F(ZoneTest, EachReadingOfANameFindsTheServersOfTheLastRun) {
+TEST_F(ZoneTest, TaggedAndSrvNamesFindSavedInstancesAfterARestart) {
   struct Restarted : Table {
     Found FindService(std::string_view name, std::string_view tag, Reach reach) override {
       Found found = Table::FindService(name, tag, reach);
@@ -80,7 +80,7 @@ TEST_F(ZoneTest, EachReadingOfANameFindsTheServersOfTheLastRun) {
   zone_.reset();
 }
 
-TEST_F(ZoneTest, Detail1ATypeWithoutRecordsIsEmptyAndNotMissing) {
+TEST_F(ZoneTest, ATypeWithoutRecordsGetsNodataInsteadOfNxdomain) {
   table_.services["six"] = {At("", "[fd00::1]:80")};
   for (const size_t type : {ns_t_aaaa, ns_t_txt, ns_t_soa, ns_t_ns, ns_t_cname}) {
     EXPECT_EQ(Outcome("web.service", type), "empty") << type;
@@ -101,7 +101,7 @@ TEST_F(ZoneTest, AServiceCannotTakeAReservedNameThroughTheSearchDomain) {
   EXPECT_EQ(Outcome("LocalHost.service"), "empty");
 }
 
-TEST_F(ZoneTest, Detail2EachNameAboveAnExistingOneExists) {
+TEST_F(ZoneTest, EachParentOfAnExistingNameExists) {
   table_.services["api.eu"] = {At("", "10.0.0.1:80")};
   table_.members["db.example.com"] = {At("", "10.0.0.2")};
   for (const char* name : {"service", "node", "addr", "_tcp.service", "_primary.service", "_tcp",
@@ -114,7 +114,7 @@ TEST_F(ZoneTest, Detail2EachNameAboveAnExistingOneExists) {
   }
 }
 
-TEST_F(ZoneTest, NoNameAboveAServiceIsMissingInAnyForm) {
+TEST_F(ZoneTest, NoParentOfAServiceNameGetsNxdomainInAnyForm) {
   for (const char* name : {"web", "eu.web", "api.eu.web", "a._b.c"}) {
     table_.services[name] = table_.tagged["v1.2.3"][name] = table_.tagged["a"][name] =
         Table::Many(1);
@@ -136,7 +136,7 @@ TEST_F(ZoneTest, NoNameAboveAServiceIsMissingInAnyForm) {
   EXPECT_EQ(Outcome("2.web.service"), "missing");
 }
 
-TEST_F(ZoneTest, NearStandsForServiceInAllForms) {
+TEST_F(ZoneTest, NearCanReplaceServiceInAllNameForms) {
   settings_.near_min = 3;
   settings_.domains.emplace_back("consul");
   Restart();
@@ -171,7 +171,7 @@ TEST_F(ZoneTest, NearIsAnOrdinaryNameForAServiceATagAndAMember) {
   EXPECT_EQ(table_.last_reach.near_min, 1U);
 }
 
-TEST_F(ZoneTest, Detail3AnEmptyAnswerHasTheSoaOfItsDomain) {
+TEST_F(ZoneTest, AnEmptyAnswerHasTheSoaOfItsDomain) {
   for (const Reply& reply : {Ask("nothing.service"), Ask("web.service", ns_t_aaaa)}) {
     ASSERT_EQ(reply.authorities.size(), 1U);
     EXPECT_EQ(reply.authorities[0].name, "muster.internal");
@@ -180,7 +180,7 @@ TEST_F(ZoneTest, Detail3AnEmptyAnswerHasTheSoaOfItsDomain) {
   }
 }
 
-TEST_F(ZoneTest, Detail4TheTtlIsZeroUntilItIsRaised) {
+TEST_F(ZoneTest, TheTtlIsZeroUnlessConfigured) {
   for (const uint32_t ttl : {0U, 70'000U}) {
     if (ttl != 0) settings_.ttl = Duration::Seconds(ttl);
     Restart();
@@ -193,7 +193,7 @@ TEST_F(ZoneTest, Detail4TheTtlIsZeroUntilItIsRaised) {
   }
 }
 
-TEST_F(ZoneTest, Detail5And6ACutAnswerIsFullAndTcpHasAll) {
+TEST_F(ZoneTest, ATruncatedAnswerFillsTheDatagramAndTcpReturnsAllRecords) {
   table_.services["web"] = Table::Many(120);
   const Reply cut = Ask("web.service");
   EXPECT_TRUE(cut.is_cut);
@@ -206,7 +206,7 @@ TEST_F(ZoneTest, Detail5And6ACutAnswerIsFullAndTcpHasAll) {
   EXPECT_EQ(zone_->counters().truncated, 1U);
 }
 
-TEST_F(ZoneTest, Detail7TheWholeOfferedSizeIsUsed) {
+TEST_F(ZoneTest, TheFullEdnsBufferSizeIsUsed) {
   table_.services["web"] = Table::Many(120);
   const Reply reply = Ask("_web._tcp.service", ns_t_srv, 8192);
   EXPECT_FALSE(reply.is_cut);
@@ -217,7 +217,7 @@ TEST_F(ZoneTest, Detail7TheWholeOfferedSizeIsUsed) {
   EXPECT_EQ(Ask("web.service", ns_t_a, 65535).bytes.size(), 65496U);  // a datagram holds 65,507
 }
 
-TEST_F(ZoneTest, Detail8ACutIsTheSameEachTimeAndDiffersBetweenHosts) {
+TEST_F(ZoneTest, TheTruncatedSubsetIsStablePerHostAndDiffersBetweenHosts) {
   for (const size_t type : {ns_t_a, ns_t_srv}) {
     std::vector<Instance>& web = table_.services["web"] = Table::Many(120);
     if (type == ns_t_srv) {  // truncation must also vary among the ports of one host
@@ -245,7 +245,7 @@ TEST_F(ZoneTest, Detail8ACutIsTheSameEachTimeAndDiffersBetweenHosts) {
   }
 }
 
-TEST_F(ZoneTest, Detail9EachOrderAppears) {
+TEST_F(ZoneTest, RecordsAreShuffledIntoEveryOrder) {
   table_.services["web"] = Table::Many(3);
   for (const size_t type : {ns_t_a, ns_t_srv}) {
     std::set<Texts> orders;
@@ -254,7 +254,7 @@ TEST_F(ZoneTest, Detail9EachOrderAppears) {
   }
 }
 
-TEST_F(ZoneTest, Detail10CaseIsIgnoredAndTheQuestionRepeated) {
+TEST_F(ZoneTest, CaseIsIgnoredAndTheQuestionIsEchoedUnchanged) {
   const Bytes query = QueryFor("PriMary.wEb.SERVICE.Muster.INternal", ns_t_srv, 0, 0xbeef);
   const Reply reply = Send(query);
   EXPECT_EQ(reply.id, 0xbeefU);
@@ -262,7 +262,7 @@ TEST_F(ZoneTest, Detail10CaseIsIgnoredAndTheQuestionRepeated) {
   EXPECT_TRUE(std::equal(query.begin() + 12, query.end(), reply.bytes.begin() + 12));
 }
 
-TEST_F(ZoneTest, Detail11TheWholeNameComesBeforeATag) {
+TEST_F(ZoneTest, ADottedServiceNameTakesPrecedenceOverATag) {
   for (const char* name : {"primary.web.service", "_web._primary.service", "_web._primary"}) {
     EXPECT_EQ(Outcome(name), "10.0.1.11") << name;
   }
@@ -279,7 +279,7 @@ TEST_F(ZoneTest, Detail11TheWholeNameComesBeforeATag) {
   EXPECT_EQ(Outcome("primary.web.service"), "missing");
 }
 
-TEST_F(ZoneTest, Detail11NamesThatDnsCannotCarry) {
+TEST_F(ZoneTest, NamesWithEmptyLabelsOrExcessiveLengthAreInvalid) {
   const std::string label(63, 'a');
   const std::string longest = label + "." + label + "." + label + "." + std::string(37, 'a');
   for (const std::string& name : {std::string("a.b"), std::string("a b"), label, longest}) {
@@ -294,7 +294,7 @@ TEST_F(ZoneTest, Detail11NamesThatDnsCannotCarry) {
   EXPECT_FALSE(CanCarryMember(longest + "aaaa", kDefaultDomain));
 }
 
-TEST_F(ZoneTest, Detail12And13OtherNamesAreRefused) {
+TEST_F(ZoneTest, NamesOutsideTheDomainAreRefused) {
   for (const char* name : {"example.com", ".", "internal", "xmuster.internal", "web.service",
                            "muster.internal.com", "web.service\\.muster.internal",
                            "muster\\.internal", "11.1.0.10.in-addr.arpa", "1.0.ip6.arpa"}) {
@@ -306,7 +306,7 @@ TEST_F(ZoneTest, Detail12And13OtherNamesAreRefused) {
   EXPECT_EQ(zone_->counters().refused, 10U);
 }
 
-TEST_F(ZoneTest, Detail14AnAnswerInDoubtSaysWhy) {
+TEST_F(ZoneTest, AStaleAnswerGivesTheReasonInAnExtendedError) {
   EXPECT_EQ(Ask("web.service", ns_t_a, 1232).extended_error, "");
   table_.state = Names::State::kStale;
   table_.why = "cut off";
@@ -321,7 +321,7 @@ TEST_F(ZoneTest, Detail14AnAnswerInDoubtSaysWhy) {
   EXPECT_EQ(Ask("web.service", ns_t_a, 512).extended_error, "3 " + std::string(119, 'x'));
 }
 
-TEST_F(ZoneTest, Detail15NothingIsMissingWhileTheAgentStarts) {
+TEST_F(ZoneTest, AStartingAgentReturnsServfailInsteadOfNxdomain) {
   table_.state = Names::State::kStarting;
   table_.why = "joining";
   for (const char* name : {"web.service", "no.service", "a.b.service", "_a._tcp", "no.node"}) {
@@ -333,7 +333,7 @@ TEST_F(ZoneTest, Detail15NothingIsMissingWhileTheAgentStarts) {
   EXPECT_EQ(zone_->counters().failed, 5U);
 }
 
-TEST_F(ZoneTest, Detail16AServiceWithoutInstancesIsMissing) {
+TEST_F(ZoneTest, AServiceWithoutInstancesGetsNxdomain) {
   table_.services["web"].clear();
   for (const size_t type : {ns_t_a, ns_t_aaaa, ns_t_srv}) {
     EXPECT_EQ(Outcome("web.service", type), "missing") << type;
@@ -341,7 +341,7 @@ TEST_F(ZoneTest, Detail16AServiceWithoutInstancesIsMissing) {
   EXPECT_EQ(zone_->counters().missing, 3U);
 }
 
-TEST_F(ZoneTest, Detail17EachTargetResolvesAndComesWithItsAddress) {
+TEST_F(ZoneTest, EachSrvTargetResolvesAndHasAnAdditionalRecord) {
   const std::string too_long(64, 'a');
   table_.services["web"] = {At("Web-1", "10.0.1.11:1"), At("", "10.0.1.12:1"),
                             At("a b", "10.0.1.13:1"),   At(too_long.c_str(), "10.0.1.14:1"),
@@ -362,7 +362,7 @@ TEST_F(ZoneTest, Detail17EachTargetResolvesAndComesWithItsAddress) {
   }
 }
 
-TEST_F(ZoneTest, Detail18TwoPortsOfAHostAreOneAddress) {
+TEST_F(ZoneTest, TwoPortsOfAHostYieldOneAddressRecord) {
   table_.services["web"] = {At("a", "10.0.0.1:81"), At("a", "10.0.0.1:82"), At("b", "10.0.0.1:82")};
   EXPECT_EQ(Outcome("web.service"), "10.0.0.1");
   const Reply reply = Ask("web.service", ns_t_srv);
@@ -370,7 +370,7 @@ TEST_F(ZoneTest, Detail18TwoPortsOfAHostAreOneAddress) {
   EXPECT_EQ(reply.Additions(), Texts{"a.node.muster.internal 10.0.0.1"});
 }
 
-TEST_F(ZoneTest, Detail19TcpIsCutAt64KiBWithoutTheFlag) {
+TEST_F(ZoneTest, ATcpAnswerIsTruncatedAt64KiBWithoutTheTcFlag) {
   table_.services["web"] = Table::Many(5000);
   const Reply reply = Ask("web.service", ns_t_a, 512, Transport::kTcp);
   EXPECT_EQ(reply.answers.size(), 4092U);
@@ -378,7 +378,7 @@ TEST_F(ZoneTest, Detail19TcpIsCutAt64KiBWithoutTheFlag) {
   EXPECT_EQ(zone_->counters().truncated, 1U);
 }
 
-TEST_F(ZoneTest, Detail20TheDefaultDomainHasItsOwnSoaAndServer) {
+TEST_F(ZoneTest, TheDefaultDomainHasSoaAndNsRecords) {
   const std::string soa = "SOA 7f000001.addr.muster.internal 0";
   const std::string ns = "NS 7f000001.addr.muster.internal";
   EXPECT_EQ(Send(QueryFor("muster.internal", ns_t_soa)).Sorted(), Texts{soa});
@@ -390,7 +390,7 @@ TEST_F(ZoneTest, Detail20TheDefaultDomainHasItsOwnSoaAndServer) {
   EXPECT_EQ(Outcome("7f000001.addr"), "127.0.0.1");
 }
 
-TEST_F(ZoneTest, TheLongestDomainCountsAndIsInTheTargets) {
+TEST_F(ZoneTest, TheLongestMatchingDomainIsUsedForSrvTargetsAndTheSoa) {
   settings_.domains = {"consul", "dc1.consul", "a.b.consul"};
   for (int order = 0; order < 2; ++order) {
     std::ranges::reverse(settings_.domains);
@@ -412,7 +412,7 @@ TEST_F(ZoneTest, ALabelWithADotOrNulMatchesNothing) {
   }
 }
 
-TEST_F(ZoneTest, OddQueriesGetTheirErrors) {
+TEST_F(ZoneTest, MalformedAndUnsupportedQueriesGetTheRightResponseCode) {
   const Bytes good = QueryFor("web.service.muster.internal", ns_t_a, 1232);
   const size_t opt = good.size() - 11;
   const Bytes question(good.begin() + 12, good.end() - 11);
@@ -473,7 +473,7 @@ TEST_F(ZoneTest, TheLongestQuestionAndReasonLeaveRoomForTheSoa) {
 }
 
 // Uses random services and sizes. The Reply constructor aborts if a response does not parse.
-TEST_F(ZoneTest, EachCutAnswerParsesIsFullAndHasOnlyTrueRecords) {
+TEST_F(ZoneTest, EachTruncatedAnswerParsesFillsItsBufferAndHasOnlyCorrectRecords) {
   const Texts members = {"", "a", "web-12.example.com", std::string(63, 'm'), "not valid"};
   Rng rng(1);
   for (int round = 0; round < 300; ++round) {

@@ -91,7 +91,7 @@ TEST(LibraryTest, NewTagsKeepTheZone) {
   EXPECT_EQ(list->at[0]->tags[2], nullptr);
 }
 
-TEST(LibraryTest, AfterALeaveEachFunctionSaysSoAndNoneWaits) {
+TEST(LibraryTest, AfterALeaveFunctionsReportTheStopAndDoNotBlock) {
   Guest guest("one");
   ASSERT_EQ(muster_leave(guest.get(), kLongMs, nullptr), MUSTER_OK);
   EXPECT_TRUE(IsReadable(muster_fd(guest.get())));
@@ -157,7 +157,7 @@ TEST(LibraryTest, ALongErrorKeepsItsRemedy) {
   EXPECT_THAT(error.text, ::testing::EndsWith("\n  try: choose one with --name NAME"));
 }
 
-TEST(LibraryTest, OneResetReplacesWhatTheProgramHasNotRead) {
+TEST(LibraryTest, AQueueOverflowReplacesUnreadEventsWithOneReset) {
   const std::shared_ptr<Node> node = *Node::Open({"name=one", "bind=127.0.0.1:0"});
   // Overflow the queue by the number of events, and then by their size.
   for (const auto& [count, bytes] :

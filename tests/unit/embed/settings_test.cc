@@ -46,7 +46,7 @@ TEST(LibrarySettingsTest, PortZeroIsAnyFreePort) {
   EXPECT_EQ(Error::Of(with("advertise=127.0.0.1:9").status()).setting, "--advertise");
 }
 
-TEST(LibrarySettingsTest, EachMistakeIsNamed) {
+TEST(LibrarySettingsTest, EachInvalidSettingGetsASpecificError) {
   const std::pair<std::vector<std::string>, std::string> cases[] = {
       {{}, "has no name"},
       {{"name=a", "name=b"}, "'name' is given twice"},

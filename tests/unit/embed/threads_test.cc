@@ -115,11 +115,11 @@ void ExpectOnlyTheMemberEnds(const std::function<void(RunningMember&)>& fault, c
   Node::Close(*again);
 }
 
-TEST(LibraryThreadsTest, AFailedCheckEndsOnlyTheMember) {
+TEST(LibraryThreadsTest, AFailedAssertionStopsTheMemberButNotTheProcess) {
   ExpectOnlyTheMemberEnds([](RunningMember&) { MUSTER_CHECK(1 + 1 == 3); }, "1 + 1 == 3");
 }
 
-TEST(LibraryThreadsTest, AFailedCheckOnTheThreadOfTheDiskEndsOnlyTheMember) {
+TEST(LibraryThreadsTest, AFailedAssertionOnTheDiskThreadStopsOnlyTheMember) {
   const auto fault = [](RunningMember& running) {
     static auto* const worker = new runtime::Worker(running.member().driver().loop());
     worker->Push([] { MUSTER_CHECK(2 + 2 == 5); }, [] {});
@@ -127,7 +127,7 @@ TEST(LibraryThreadsTest, AFailedCheckOnTheThreadOfTheDiskEndsOnlyTheMember) {
   ExpectOnlyTheMemberEnds(fault, "2 + 2 == 5");
 }
 
-TEST(LibraryThreadsTest, ALackOfMemoryEndsOnlyTheMember) {
+TEST(LibraryThreadsTest, AFailedAllocationStopsTheMemberButNotTheProcess) {
   ExpectOnlyTheMemberEnds([](RunningMember&) { throw std::bad_alloc(); }, "bad_alloc");
 }
 
@@ -144,7 +144,7 @@ TEST(LibraryThreadsTest, ACloseDoesNotWaitForEverForADiskThatHangs) {
   EXPECT_TRUE(HasCause(node->Leave(-1), errors::kMemberStopped));
 }
 
-TEST(StopTest, ItEndsTheLoopOfAReaderAndFreesNothing) {
+TEST(StopTest, EndsAReadLoopAndKeepsTheHandleValid) {
   Guest guest("a");
   std::string last;
   std::thread reader([&] {

@@ -41,7 +41,7 @@ TEST_F(FolderWriterTest, FailsWhileAnyFileFails) {
   EXPECT_EQ(folder_.state().error.Line(), "");
 }
 
-TEST_F(FolderWriterTest, ADiskThatHangsHoldsUpNeitherThePoolNorAStop) {
+TEST_F(FolderWriterTest, AHungDiskBlocksNeitherTheThreadPoolNorShutdown) {
   std::promise<void> disk;
   const auto hang = [answer = disk.get_future().share()] {
     answer.wait();
@@ -62,7 +62,7 @@ TEST_F(FolderWriterTest, ADiskThatHangsHoldsUpNeitherThePoolNorAStop) {
   EXPECT_EQ(open, 0);
 }
 
-TEST_F(FolderWriterTest, AStartGivesUpOnJobsThatHangAndTheyEndLaterInTheirOrder) {
+TEST_F(FolderWriterTest, AwaitTimesOutOnHungJobsWhichLaterFinishInOrder) {
   EXPECT_EQ(folder_.Await([] { return 1; }), 1);
   folder_.LimitWaits(runtime::Loop::kLimitMs);
   EXPECT_EQ(folder_.Await([] { return 2; }), 2);
@@ -89,7 +89,7 @@ TEST_F(FolderWriterTest, AnUrgentVersionIsWrittenAtOnceAndTheLastOneByAFlush) {
   EXPECT_EQ(written_, "bd");
 }
 
-TEST_F(FolderWriterTest, ADiskThatRefusesDelaysNoFlushAndIsTriedAgain) {
+TEST_F(FolderWriterTest, AFailedWriteDoesNotDelayAFlushAndIsRetried) {
   disk_ = absl::UnavailableError("full");
   file_.Save(0);
   EXPECT_TRUE(Flush(loop_, folder_));

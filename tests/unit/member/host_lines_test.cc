@@ -66,7 +66,7 @@ class HostLinesTest : public testing::Test {
                    {[this] { return Hosts(); }, [this](const HostId& id) { return TextOf(id); }}};
 };
 
-TEST_F(HostLinesTest, AChangeCostsOnlyItsOwnLines) {
+TEST_F(HostLinesTest, AChangeAppendsOnlyItsOwnLines) {
   for (const char* text : {"new", "newer"}) {
     Set(1, text);
     Set(2, "");
@@ -83,14 +83,14 @@ TEST_F(HostLinesTest, AChangeCostsOnlyItsOwnLines) {
   EXPECT_TRUE(IsTrue());
 }
 
-TEST_F(HostLinesTest, ChangesDoNotCountForAListThatAnOlderVersionHasWritten) {
+TEST_F(HostLinesTest, TheChangeLogIsIgnoredIfAnOlderVersionRewroteTheList) {
   Set(1, "new");
   Save();
   folder_.Write("list", "other\n");
   EXPECT_EQ(Read(), std::vector<std::string>{"other"});
 }
 
-TEST_F(HostLinesTest, AfterAnErrorTheListIsWrittenWhole) {
+TEST_F(HostLinesTest, AfterAnErrorTheListIsFullyRewritten) {
   Set(1, "new");
   Save();
   std::filesystem::remove(changes_);
@@ -100,7 +100,7 @@ TEST_F(HostLinesTest, AfterAnErrorTheListIsWrittenWhole) {
   EXPECT_TRUE(IsTrue());
 }
 
-TEST_F(HostLinesTest, AnErrorEndsTheVersionEvenIfTheDiskKeepsFailing) {
+TEST_F(HostLinesTest, AnErrorAbortsTheRewriteEvenIfTheDiskKeepsFailing) {
   std::filesystem::create_directory(path_ + ".new");
   lines_.RequestFullRewrite();
   EXPECT_FALSE(lines_.NextJob()().ok());

@@ -25,14 +25,14 @@ TEST(MemberFileTest, ALineKeepsTheMemberAndItsAge) {
   EXPECT_EQ(MemberLine(member, kListSavedUs), kSavedMemberLine);
 }
 
-TEST(MemberFileTest, WhatALaterVersionAddsCostsNoMember) {
+TEST(MemberFileTest, ALineWithUnknownFieldsAndValuesIsStillRead) {
   const std::string line = absl::StrReplaceAll(
       kSavedMemberLine,
       {{R"("failed")", R"("asleep","weight":3)"}, {"host unreachable", "eclipse"}});
   EXPECT_TRUE(ReadMemberLine(line, kListSavedUs).has_value());
 }
 
-TEST(MemberFileTest, ADamagedLineIsNoMember) {
+TEST(MemberFileTest, ADamagedLineIsRejected) {
   for (const char* part : {"n3", "0003", "10.0.0.3", "33554433", "}"}) {
     const std::string line = absl::StrReplaceAll(kSavedMemberLine, {{part, "?"}});
     EXPECT_FALSE(ReadMemberLine(line, kListSavedUs).has_value()) << line;

@@ -43,7 +43,7 @@ class QueryHubTest : public QueryHubFixture {
   Ids first_, second_;
 };
 
-TEST_F(QueryHubTest, PassesOnResultsLaterAndInOrder) {
+TEST_F(QueryHubTest, DeliversResultsAsynchronouslyAndInOrder) {
   std::string seen;
   const auto handle =
       hub_->Ask({}, {[&](const HostId&, const core::QueryResult& result) { seen += result.data; },
@@ -73,7 +73,7 @@ TEST_F(QueryHubTest, AListenerCanEndItsQuery) {
   EXPECT_EQ(cancelled_, Ids{last_id_});
 }
 
-TEST_F(QueryHubTest, PassesOnARefusal) {
+TEST_F(QueryHubTest, ReturnsTheErrorOfARejectedQuery) {
   refusal_ = absl::ResourceExhaustedError("too many");
   EXPECT_EQ(hub_->Ask({}, {}).status(), refusal_);
 }
@@ -88,7 +88,7 @@ TEST_F(QueryHubTest, HandlesOutliveTheHub) {
   EXPECT_TRUE(cancelled_.empty());
 }
 
-TEST_F(QueryHubTest, AnswersTheSummaryItselfAtAnyTime) {
+TEST_F(QueryHubTest, AnswersTheBuiltInSummaryQueryEvenWhileSuspended) {
   const auto all = Serve("*", &first_);
   const std::string name(model::Queries::kSummary);
   EXPECT_EQ(
@@ -100,7 +100,7 @@ TEST_F(QueryHubTest, AnswersTheSummaryItselfAtAnyTime) {
   EXPECT_EQ(hub_->stats().answered, 0u);
 }
 
-TEST_F(QueryHubTest, HasNoHandlerForOtherNamesAndBadOnes) {
+TEST_F(QueryHubTest, ReportsNoHandlerForUnmatchedAndInvalidNames) {
   hub_->Open(Duration::Zero());
   EXPECT_EQ(AnswerTo(Arrive("other")).status, Status::kNoHandler);
   const auto all = Serve("*", &first_);
@@ -112,7 +112,7 @@ TEST_F(QueryHubTest, HasNoHandlerForOtherNamesAndBadOnes) {
   EXPECT_EQ(hub_->stats().bytes.answering, 22u);
 }
 
-TEST_F(QueryHubTest, AFixedTakerGoesFirstAndKeepsItsQuery) {
+TEST_F(QueryHubTest, AConfiguredHandlerTakesPrecedenceAndOnlyItCanRespond) {
   hub_->Open(Duration::Zero());
   const auto all = Serve("*", &first_);
   const uint64_t slow = Arrive("slow");
@@ -141,7 +141,7 @@ TEST_F(QueryHubTest, TheProgramWithTheFewestOpenQueriesGetsTheNext) {
   EXPECT_EQ(hub_->stats().answered, 6u);
 }
 
-TEST_F(QueryHubTest, AProgramThatGoesFailsOnlyItsOwnQueries) {
+TEST_F(QueryHubTest, AClientThatDisconnectsFailsOnlyItsOwnQueries) {
   hub_->Open(Duration::Zero());
   model::Queries::Handle leaving;
   leaving = hub_->Serve(*api::Pattern::Glob("a"), [&](const auto&) { leaving.reset(); });
@@ -168,7 +168,7 @@ TEST_F(QueryHubTest, ForgetsQueriesThatAreOver) {
   EXPECT_EQ(hub_->stats().late, 2u);
 }
 
-TEST_F(QueryHubTest, KeepsTheLimitsOfAnAnswer) {
+TEST_F(QueryHubTest, FailsAnOversizedResponseAndTruncatesALongDetail) {
   hub_->Open(Duration::Zero());
   const auto all = Serve("*", &first_);
   Arrive("a");
@@ -181,7 +181,7 @@ TEST_F(QueryHubTest, KeepsTheLimitsOfAnAnswer) {
   EXPECT_EQ(answers_[2].detail, std::string(254, 'x'));
 }
 
-TEST_F(QueryHubTest, AQueryWaitsForTheEndOfTheStart) {
+TEST_F(QueryHubTest, AQueryWaitsUntilStartupHasFinished) {
   const uint64_t id = Arrive("quick");
   Turn(2);
   EXPECT_TRUE(answers_.empty());
@@ -201,7 +201,7 @@ TEST_F(QueryHubTest, AfterARestartAQueryWaitsForItsProgram) {
   EXPECT_EQ(answers_.size(), 1u);
 }
 
-TEST_F(QueryHubTest, ThePatienceEnds) {
+TEST_F(QueryHubTest, AQueryGetsNoHandlerOnceTheReconnectGracePeriodEnds) {
   hub_->Open(Duration::Millis(20));
   EXPECT_EQ(AnswerTo(Arrive("a")).status, Status::kNoHandler);
 }
@@ -237,13 +237,13 @@ TEST(QueryTextsTest, ASummaryArrivesAsItWasSent) {
   }
 }
 
-TEST(QueryTextsTest, ASummaryKeepsItsLimits) {
+TEST(QueryTextsTest, ASummaryWithALongReasonDecodesButInvalidFieldsAreRejected) {
   EXPECT_TRUE(DecodeSummary(EncodeSummary({.not_ready = std::string(1000, 'x')})));
   EXPECT_FALSE(DecodeSummary(EncodeSummary({.not_ready = "\xff"})));
   EXPECT_FALSE(DecodeSummary(EncodeSummary({.uptime = Duration::Max()})));
 }
 
-TEST(QueryTextsTest, ALabelEndsWithAWholeCharacter) {
+TEST(QueryTextsTest, ALabelIsTruncatedAtACharacterBoundary) {
   const std::string whole = std::string(253, 'x') + "\xe2\x82\xac";
   EXPECT_EQ(TruncateLabel(whole + "y"), whole);
   EXPECT_EQ(TruncateLabel("x" + whole).size(), 254u);

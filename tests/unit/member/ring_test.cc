@@ -25,7 +25,7 @@ std::string OwnersAmong(const std::string& key, const std::string& names, const 
   return owners;
 }
 
-TEST(RingTest, TheVectorsOfTheManual) {
+TEST(RingTest, MatchesTheTestVectorsInTheManual) {
   const std::vector<const char*> addresses = {"10.0.0.1:80", "10.0.0.1:81", "10.0.0.2:80"};
   const std::vector instances = {PlaceAt("a", "", addresses[0]), PlaceAt("a~1f", "", addresses[1]),
                                  PlaceAt("a", "", addresses[2])};

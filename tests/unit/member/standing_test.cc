@@ -17,7 +17,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-TEST(FactsTest, ANewListIsNotWholeWhileArrivalsAreHeldBack) {
+TEST(FactsTest, ANewMemberListIsIncompleteWhileJoinsAreHeldBack) {
   core::NodeHarness h;
   const auto is_whole = [&h] { return IsWhole(FactsOf(h.node(), h.now()), List::kMembers); };
   h.Join(1);
@@ -67,14 +67,14 @@ class StandingTest : public testing::Test {
   const Error other_key_{errors::kKeyDiffers, "uses another key"};
 };
 
-TEST_F(StandingTest, AHostThatIsRightlyAloneIsOk) {
+TEST_F(StandingTest, AStandaloneHostIsOk) {
   Pass(3600);
   EXPECT_TRUE(Judge(facts_, details_).is_ok());
   EXPECT_TRUE(HasAllLists(facts_));
   EXPECT_FALSE(Warns(List::kServices));
 }
 
-TEST_F(StandingTest, OldEvidenceIsNone) {
+TEST_F(StandingTest, ConfirmationsExpireAfterATimeThatDependsOnTheTolerance) {
   Meet();
   Confirm();
   Pass(14);
@@ -97,7 +97,7 @@ TEST_F(StandingTest, AFindingWarnsOnlyOfItsOwnList) {
   EXPECT_FALSE(Warns(List::kMembers) || Warns(List::kServices));
 }
 
-TEST_F(StandingTest, ProgressIsEvidenceButMakesNoListWhole) {
+TEST_F(StandingTest, SyncProgressAvoidsAFindingButDoesNotCompleteAList) {
   Meet();
   EXPECT_TRUE(IsOnItsWay(facts_, List::kServices));
   Pass(60);
@@ -120,7 +120,7 @@ TEST_F(StandingTest, TheWaitForFormerPeersEndsUnlessTheyRejectTheKey) {
   EXPECT_FALSE(HasWaitedAlone(facts_));
 }
 
-TEST_F(StandingTest, SilenceLeavesAFormerMemberReadyButARefusedKeyDoesNot) {
+TEST_F(StandingTest, AFormerMemberIsReadyWithoutPeersUnlessItsKeyIsRejected) {
   facts_.was_member = facts_.own.has_no_sign = true;
   Pass(60);
   EXPECT_EQ(NotReady(), Words());
@@ -134,7 +134,7 @@ TEST_F(StandingTest, SilenceLeavesAFormerMemberReadyButARefusedKeyDoesNot) {
   EXPECT_TRUE(Judge(facts_, details_).is_ok());
 }
 
-TEST_F(StandingTest, OnlyUnreadableRowsAtTheStartMakeAHostUnready) {
+TEST_F(StandingTest, UnreadableDatastoreRecordsMakeAHostUnreadyOnlyAtStartup) {
   facts_.rows = {.unreadable = 2, .since = facts_.now};
   EXPECT_EQ(Labels(), Words{"cannot join"});
   EXPECT_EQ(NotReady(), Words());
@@ -147,7 +147,7 @@ TEST_F(StandingTest, OnlyUnreadableRowsAtTheStartMakeAHostUnready) {
   EXPECT_TRUE(Judge(facts_, details_).is_ok()) << "the larger group is the cluster";
 }
 
-TEST_F(StandingTest, LiveHostsOutOfReachAreAFindingButDeadOnesAreNot) {
+TEST_F(StandingTest, UnreachableHostsAreAFindingOnlyIfTheirRecordsAreRefreshed) {
   facts_.rows = {.readable = 1, .refusing = 1, .since = facts_.now, .were_at_start = true};
   facts_.join_error = Error(errors::kPeerRefuses, "connection refused");
   Pass(15);
@@ -157,7 +157,7 @@ TEST_F(StandingTest, LiveHostsOutOfReachAreAFindingButDeadOnesAreNot) {
   EXPECT_EQ(NotReady(), Words());
 }
 
-TEST_F(StandingTest, AnUnreadDatastoreIsNotAnEmptyOne) {
+TEST_F(StandingTest, AnUnreadDatastoreCausesAWarningAndLaterAFinding) {
   facts_.rows.is_unread = true;
   EXPECT_TRUE(Warns(List::kMembers));
   Pass(15);
@@ -198,7 +198,7 @@ TEST_F(StandingTest, AnAbandonedSyncKeepsItsWarning) {
   EXPECT_EQ(Labels(), Words()) << "the first host has seen a brief visitor";
 }
 
-TEST_F(StandingTest, AnAddressThatTheHostLacksIsACauseOnlyWhileNoPeerResponds) {
+TEST_F(StandingTest, ANonLocalAddressIsBlamedOnlyWhileNoPeerResponds) {
   facts_.join = core::JoinState::kJoining;
   facts_.never_had_address = true;
   facts_.join_error = Error(errors::kPeerRefuses, "connection refused");
@@ -259,7 +259,7 @@ class RefusalsTest : public StandingTest {
   const wire::Update left_ = Member(2, wire::State::kLeft);
 };
 
-TEST_F(RefusalsTest, OnlyAnExpectedHostLocksOut) {
+TEST_F(RefusalsTest, OnlyAKeyRejectionByAnExpectedPeerLocksTheAgentOut) {
   Fail(2, other_key_);
   EXPECT_EQ(StateWith({alive_, left_}), State::kAlone);
   EXPECT_EQ(StateWith({}), State::kAlone) << "the address of a stale row";

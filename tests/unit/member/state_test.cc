@@ -168,7 +168,7 @@ std::string FindWrongColumn(const Case& c) {
   return "";
 }
 
-TEST(StateTest, EveryCombinationOfFactsFitsTheTable) {
+TEST(StateTest, EveryCombinationOfFactsMatchesTheStateTable) {
   constexpr std::array<int, 9> kSizes = {kPasts, kAges,     kPeerCases, kStores, kRowCases,
                                          2,      kKeyCases, 2,          2};
   std::array<int, kSizes.size()> at = {};

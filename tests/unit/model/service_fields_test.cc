@@ -35,7 +35,7 @@ Json KeptBy(const Json& values) {
   return ToJson(value);
 }
 
-TEST(ServiceFieldsTest, EachRowHasItsOwnKeyAndMember) {
+TEST(ServiceFieldsTest, EachFieldHasAUniqueKeyAndRoundTripsThroughJson) {
   for (const ServiceField& field : ServiceFields()) {
     EXPECT_EQ(std::ranges::count(ServiceFields(), field.key, &ServiceField::key), 1) << field.key;
     const std::string key = field.json_key();

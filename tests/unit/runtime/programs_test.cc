@@ -58,7 +58,7 @@ int AwaitEndOf(int pipe) {
   return size;
 }
 
-TEST(LifelineTest, SignalsOnlyWhileItIsTied) {
+TEST(LifelineTest, SignalsTheChildWhenItsParentDiesUnlessReleased) {
   EXPECT_EQ(FateOfChild(false), SIGUSR1);
   EXPECT_EQ(FateOfChild(true), SIGTERM);
 }
@@ -71,7 +71,7 @@ TEST(ProgramRunTest, EndsWithAParentThatIsKilledWhileItStarts) {
   }));
 }
 
-TEST(ProgramRunTest, RemindsOnceOfASlowProgram) {
+TEST(ProgramRunTest, CallsTheReminderOnceForASlowProgram) {
   Loop loop;
   ProgramRun run;
   int reminders = 0;
@@ -109,7 +109,7 @@ class SlowProgramTest : public testing::Test {
   std::optional<ProgramRun::Result> result_;
 };
 
-TEST_F(SlowProgramTest, TheLoopTurnsWhileItStarts) {
+TEST_F(SlowProgramTest, TheEventLoopKeepsRunningWhileExecIsBlocked) {
   EXPECT_FALSE(result_);
   fcntl(lease_, F_SETLEASE, F_UNLCK);
   ASSERT_TRUE(UntilEnded());
@@ -117,13 +117,13 @@ TEST_F(SlowProgramTest, TheLoopTurnsWhileItStarts) {
   EXPECT_EQ(result_->output, "here\n");
 }
 
-TEST_F(SlowProgramTest, ItCanBeKilledAndThenHasNotStarted) {
+TEST_F(SlowProgramTest, AKillDuringExecReportsTheStartAsCanceled) {
   run_.Kill();
   ASSERT_TRUE(UntilEnded());
   EXPECT_EQ(result_->start_error, ECANCELED);
 }
 
-TEST(ErrandsTest, NothingWaitsForWorkThatHangs) {
+TEST(ErrandsTest, HungAndQueuedJobsTimeOutWithoutBlockingTheLoop) {
   int ends[2];
   ASSERT_EQ(pipe2(ends, O_CLOEXEC), 0);
   Loop loop;
@@ -219,7 +219,7 @@ class ServiceManager {
   int fd_;
 };
 
-TEST(NotifySocketTest, TellsByPathAndByAbstractName) {
+TEST(NotifySocketTest, SendsToAPathAndToAnAbstractSocket) {
   char folder[] = "/tmp/muster-notify-XXXXXX";
   ASSERT_NE(mkdtemp(folder), nullptr);
   Loop loop;
@@ -232,7 +232,7 @@ TEST(NotifySocketTest, TellsByPathAndByAbstractName) {
   std::filesystem::remove_all(folder);
 }
 
-TEST(NotifySocketTest, NothingWaitsForANonsensicalOrDeadSocket) {
+TEST(NotifySocketTest, AnInvalidOrMissingSocketLeavesNoPendingSend) {
   Loop loop;
   for (const std::string& name : {std::string(), std::string("relative"),
                                   "/" + std::string(200, 'l'), std::string("/nowhere/at/all")}) {

@@ -10,7 +10,7 @@
 namespace muster::runtime {
 namespace {
 
-TEST(SandboxTest, EachLimitNamesItsLineAndNoneIsTakenForASecret) {
+TEST(SandboxTest, EachRestrictionSuggestsAFixThatIsNotRedactedAsASecret) {
   const std::pair<const char*, const char*> cases[] = {
       {"sudo -n true", "muster run"},
       {"ping: socket: Operation not permitted", "AmbientCapabilities=CAP_NET_RAW"},
@@ -32,7 +32,7 @@ TEST(SandboxTest, EachLimitNamesItsLineAndNoneIsTakenForASecret) {
   }
 }
 
-TEST(SandboxTest, OtherFailuresPointToNoLimit) {
+TEST(SandboxTest, OtherFailuresAreNotBlamedOnTheSandbox) {
   EXPECT_TRUE(FindSandboxLimit("ls: cannot access '/srv/tmp': No such file or directory").ok());
 }
 

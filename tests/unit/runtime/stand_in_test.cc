@@ -62,7 +62,7 @@ class StandInTest : public testing::TestWithParam<seal::Encryption> {
   std::vector<wire::Packet> acks_;
 };
 
-TEST_P(StandInTest, AnswersAsThePreviousRun) {
+TEST_P(StandInTest, AcknowledgesPingsWithTheIdentityOfThePreviousProcess) {
   StandIn stand_in(inherited_.fd(), identity_, holder_.credentials());
   ASSERT_TRUE(IsPingAnswered(5));
   EXPECT_EQ(acks_[0].type, wire::PacketType::kAck);
@@ -72,7 +72,7 @@ TEST_P(StandInTest, AnswersAsThePreviousRun) {
   EXPECT_TRUE(stand_in.Finish().empty());
 }
 
-TEST_P(StandInTest, HoldsAllThatItDoesNotAnswer) {
+TEST_P(StandInTest, BuffersAllDatagramsThatItDoesNotAnswer) {
   StandIn stand_in(inherited_.fd(), identity_, holder_.credentials());
   wire::Packet gossip = Ping(1), for_another = Ping(2), shorter_than_an_ack = Ping(3);
   gossip.type = wire::PacketType::kGossip;
@@ -90,7 +90,7 @@ TEST_P(StandInTest, HoldsAllThatItDoesNotAnswer) {
   EXPECT_EQ(held, sent);
 }
 
-TEST_P(StandInTest, HoldsALimitedNumber) {
+TEST_P(StandInTest, BuffersALimitedNumberOfDatagrams) {
   StandIn stand_in(inherited_.fd(), identity_, holder_.credentials());
   for (uint32_t i = 1; i <= StandIn::kHeldMax + 1; ++i) {
     peer_.Send(inherited_.bound(), "junk", 0);

@@ -56,7 +56,7 @@ TEST(TimerTest, StartsAfterStopButNotAfterClose) {
   EXPECT_EQ(calls, "closed");
 }
 
-TEST(TimerTest, InTheBackgroundItDoesNotKeepTheLoop) {
+TEST(TimerTest, ABackgroundTimerDoesNotKeepTheLoopAlive) {
   Loop loop;
   Timer timer(loop.get(), Timer::kBackground);
   timer.Start(kHourMs, [] {});

@@ -10,7 +10,7 @@
 namespace muster::runtime {
 namespace {
 
-TEST(WorkerTest, JobsRunInOrderAndUrgentOnesWaitForNoLongJob) {
+TEST(WorkerTest, JobsRunInOrderAndUrgentOnesRunWhenALongJobYields) {
   Loop loop;
   Worker worker(loop.get());
   std::string worked;  // no lock: only one thread at a time uses it

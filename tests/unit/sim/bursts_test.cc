@@ -27,7 +27,7 @@ class BurstUserTest : public ::testing::Test {
   Bursts& bursts_ = cluster_.bursts();
 };
 
-TEST_F(BurstUserTest, TriesAgainUntilAllAreTaken) {
+TEST_F(BurstUserTest, RetriesUntilAllEventsAreAccepted) {
   bursts_.Send(0, Drafts(25));
   cluster_.RunFor(Duration());
   EXPECT_EQ(bursts_.unsent(0), 15u);
@@ -48,7 +48,7 @@ TEST_F(BurstUserTest, WaitsForAPausedProcess) {
   EXPECT_EQ(bursts_.counts().taken, 5u);
 }
 
-TEST_F(BurstUserTest, EndsWithTheProcess) {
+TEST_F(BurstUserTest, DropsUnsentEventsWhenTheProcessRestarts) {
   bursts_.Send(0, Drafts(25));
   cluster_.RunFor(Duration());
   cluster_.faults().Restart(0, {});
@@ -57,7 +57,7 @@ TEST_F(BurstUserTest, EndsWithTheProcess) {
   EXPECT_EQ(bursts_.counts().taken, 10u);
 }
 
-TEST_F(BurstUserTest, EndsAtABadEvent) {
+TEST_F(BurstUserTest, StopsAtAnInvalidEvent) {
   std::vector<core::events::Draft> drafts = Drafts(5);
   drafts[3].name = "no name";
   bursts_.Send(0, std::move(drafts));

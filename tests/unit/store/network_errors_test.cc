@@ -35,7 +35,7 @@ TEST(ConnectErrorTest, EachCauseHasItsOwnRemedy) {
   EXPECT_EQ(ConnectErrnoIn("something else"), 0);
 }
 
-TEST(HostFailuresTest, EachHostIsNamedAndTheRemedyIsForTheOneThatMatters) {
+TEST(HostFailuresTest, EachHostIsListedAndTheRemedyIsForTheMostRelevantError) {
   HostFailures failures;
   failures.Add("standby", Error(errors::kDatastoreReadOnly, "read-only", "use the primary"));
   failures.Add("primary", Error(errors::kDatastoreRefuses, "refused", "start it"));

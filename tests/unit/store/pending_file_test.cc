@@ -59,7 +59,7 @@ TEST_F(PendingFileTest, TheNextStartMovesItsEventsIntoTheJournal) {
   EXPECT_EQ(Lines(Load().state.entries), Lines(loaded.state.entries));
 }
 
-TEST_F(PendingFileTest, ValuesFromBeforeTheFirstBatchAreNotTakenForOldOnes) {
+TEST_F(PendingFileTest, ValuesWithoutAJournalAreLoadedWithTheCorrectDowntime) {
   ASSERT_TRUE(file().Replace(Value(1), kLink, now()).ok());
   Pass(Duration::Seconds(3));
   const Journal::Contents loaded = Load();
@@ -100,7 +100,7 @@ TEST_F(PendingFileTest, ItIsAppliedOnlyAfterTheBatchThatItFollows) {
   }
 }
 
-TEST_F(PendingFileTest, AJournalWithoutStampsDiffersFromItsEarlierStates) {
+TEST_F(PendingFileTest, AnUnstampedJournalAcceptsOnlyAFileLinkedToItsCurrentState) {
   WriteToJournal(Value(1), 0);
   const uint64_t earlier = Load().label.stamp;
   WriteToJournal(Value(2), 0);
@@ -145,7 +145,7 @@ TEST_F(PendingFileTest, AFullFileTakesNoMoreUntilItIsReplaced) {
   EXPECT_EQ(Lines(file().Read(0, {}, now())->entries), Texts{"3-3 n1:3"});
 }
 
-TEST_F(PendingFileTest, ItStaysWithTheJournalOfItsCluster) {
+TEST_F(PendingFileTest, IsArchivedAndRestoredTogetherWithItsJournal) {
   WriteToJournal(Batch(1, Event(1, 1)));
   ASSERT_TRUE(file().Replace(Value(2), kLink, now()).ok());
   const JournalShelf shelf(folder_);

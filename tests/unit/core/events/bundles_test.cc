@@ -18,7 +18,7 @@ std::vector<UserEventRef> ThreeEvents() {
   return {Shared(first), Shared(value), Shared(MakeEvent(1, 7, 41, ""))};
 }
 
-TEST(BundlesTest, EventsComeBackAsTheyWere) {
+TEST(BundlesTest, EventsRoundTripThroughABundle) {
   const std::vector<UserEventRef> sent = ThreeEvents();
   const UserEventRef bundle = Bundle(sent);
   EXPECT_TRUE(IsBundle(*bundle));
@@ -34,7 +34,7 @@ TEST(BundlesTest, EventsComeBackAsTheyWere) {
   }
 }
 
-TEST(BundlesTest, NoEventTakesMoreThanIsCountedForIt) {
+TEST(BundlesTest, BytesInBundleIsAnUpperBound) {
   UserEvent event = MakeEvent(1, 1, 0, std::string(3000, 'p'));
   event.name = std::string(UserEvent::kNameBytesMax, 'n');
   event.key = std::string(UserEvent::kKeyBytesMax, 'k');
@@ -43,7 +43,7 @@ TEST(BundlesTest, NoEventTakesMoreThanIsCountedForIt) {
   EXPECT_LE(Bundle(events)->unread.size(), BytesInBundle(*events[0]) + BytesInBundle(*events[1]));
 }
 
-TEST(BundlesTest, JunkGivesNoEvents) {
+TEST(BundlesTest, AMalformedBundleYieldsNoEvents) {
   const UserEvent good = *Bundle(ThreeEvents());
   for (size_t size = 0; size < good.unread.size(); ++size) {
     UserEvent cut = good;

@@ -25,13 +25,13 @@ class GoodLinksTest : public testing::Test {
   GoodLinks links_{4, core::Options::For(core::Profile::kLan)};
 };
 
-TEST_F(GoodLinksTest, ASplitExcusesNoFailureWithinASide) {
+TEST_F(GoodLinksTest, AFailureWithinOneSideOfAPartitionIsAFalsePositive) {
   Split(10, 30);
   Split(40, 60);
   EXPECT_TRUE(links_.IsFalseFailure(Second(61), 0, 1));
 }
 
-TEST_F(GoodLinksTest, AVerdictMayBeOnItsWayForTenSeconds) {
+TEST_F(GoodLinksTest, AFailureUpToTenSecondsAfterAPartitionIsNotAFalsePositive) {
   Split(10, 30);
   EXPECT_FALSE(links_.IsFalseFailure(Second(40), 0, 2));
   EXPECT_TRUE(links_.IsFalseFailure(Second(41), 0, 2));
@@ -46,7 +46,7 @@ TEST_F(GoodLinksTest, AFaultCountsOnlyWhileItLasts) {
   EXPECT_TRUE(links_.IsFalseFailure(Second(111), 0, 1));
 }
 
-TEST_F(GoodLinksTest, ASickMemberMayBeKeptOutForItsProbation) {
+TEST_F(GoodLinksTest, AFlappingMemberMayBeFailedOnlyDuringItsProbation) {
   for (const int64_t at : {10, 30}) {
     links_.Note(Second(at), Doing(Deed::kBlock), 1);
     links_.Note(Second(at + 10), Doing(Deed::kUnblock), 1);
