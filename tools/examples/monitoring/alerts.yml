@@ -9,6 +9,23 @@ groups:
           (muster_members{status="failed"} unless on (job, instance) muster_isolated == 1)
           * on (job, instance) group_left (cluster) muster_info
 
+      # The number of agents that report each member as failed. If your targets have their own
+      # "member" label, Prometheus renames Muster's label to "exported_member".
+      - record: muster:failure_reports
+        expr: >
+          count by (cluster, member) (max by (cluster, member, instance) (
+            label_replace(muster_member_failed unless on (job, instance) muster_isolated == 1,
+              "member", "$1", "exported_member", "(.+)")
+            * on (job, instance) group_left (cluster) muster_info))
+
+      # The names for MusterMembersFailed. In a partition, each side reports the other as failed,
+      # so this keeps the members that at least half of the reporting agents name.
+      - record: muster:failed_member_names
+        expr: >
+          muster:failure_reports >= on (cluster) group_left ()
+          count by (cluster) (max by (cluster, instance) (
+            muster:failed_members and on (job, instance) muster_member_failed)) / 2
+
       # Uses the median over all agents. If it falls between two values, the higher one is used.
       - alert: MusterMembersFailed
         expr: >
@@ -19,11 +36,25 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'failed members in cluster {{ $labels.cluster }}: {{ $value }}'
+          # The names are not labels, because each change would then start a new alert.
+          summary: >-
+            failed members in cluster {{ $labels.cluster }}: {{ $value }}
+            {{- with printf "muster:failed_member_names{cluster=%q}" $labels.cluster | query }}
+            ({{ if gt $value 10.0 }}including {{ end }}
+            {{- range $i, $each := sortByLabel "member" . }}
+            {{- if lt $i 10 }}{{ if $i }}, {{ end }}{{ $each.Labels.member }}{{ end }}
+            {{- end }}){{ end }}
           description: >
-            List them with "muster members --status failed", and run "muster member NAME" to see why
-            one failed. If a host is permanently gone, run "muster force-leave NAME" to resolve this
-            alert.
+            {{ with printf "muster:failed_member_names{cluster=%q}" $labels.cluster | query }}
+            {{- $name := sortByLabel "member" . | first | label "member" -}}
+            Run "muster why {{ $name }}" to see why it failed, and "muster members --status failed"
+            to list all failed members. If that host is permanently gone, remove it with "muster
+            force-leave {{ $name }}".
+            {{- else -}}
+            List them with "muster members --status failed", and run "muster why" with a member's
+            name to see why it failed. If a host is permanently gone, remove it with "muster
+            force-leave".
+            {{- end }}
 
       # Fires if at least half of the agents report the loss. If your targets have their own "zone"
       # label, Prometheus renames Muster's label to "exported_zone".
@@ -119,8 +150,13 @@ groups:
         annotations:
           summary: 'no instance of {{ $labels.service }} is up in cluster {{ $labels.cluster }}'
           description: >
-            To find the cause, run "muster services NAME -o wide" or "muster history NAME". If the
-            service is no longer needed, run "muster deregister NAME --retire" on a scraped host.
+            {{ if eq $labels.service "(other)" -}}
+            There are too many services to name each one. Run "muster services" to find it.
+            {{- else -}}
+            To find the cause, run "muster why {{ $labels.service }}" or "muster history
+            {{ $labels.service }}". If the service is no longer needed, run "muster deregister
+            {{ $labels.service }} --retire" on a scraped host.
+            {{- end }}
 
       - record: muster:problems
         expr: >
@@ -137,8 +173,13 @@ groups:
           summary: >-
             an instance of {{ $labels.service }} in cluster {{ $labels.cluster }} keeps going down
           description: >
-            It has crashed or failed its health check at least three times. Run "muster services
-            NAME" to find the instance, and "muster history NAME" to see the reasons.
+            It has crashed or failed its health check at least three times.
+            {{ if eq $labels.service "(other)" -}}
+            There are too many services to name each one. Run "muster services" to find it.
+            {{- else -}}
+            Run "muster why {{ $labels.service }}" to find the instance and the cause, and "muster
+            history {{ $labels.service }}" to see the earlier failures.
+            {{- end }}
 
       # An agent's series disappear when it stops, so the alerts above need an agent that responds.
       # This rule remembers a cluster for a day, even if service discovery drops its targets.

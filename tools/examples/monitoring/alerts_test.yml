@@ -16,6 +16,9 @@ tests:
       - {series: 'muster_members{job="muster", instance="c", status="alive"}', values: '1x20'}
       - {series: 'muster_isolated{job="muster", instance="a"}', values: '0x20'}
       - {series: 'muster_isolated{job="muster", instance="c"}', values: '1x20'}
+      - series: 'muster_member_failed{job="muster", instance="a", member="web-3"}'
+        values: '_x4 1x16'
+      - {series: 'muster_member_failed{job="muster", instance="c", member="web-1"}', values: '1x20'}
     alert_rule_test:
       - {eval_time: 1m, alertname: MusterMembersFailed}
       - eval_time: 5m
@@ -23,11 +26,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, cluster: blue}
             exp_annotations:
-              summary: 'failed members in cluster blue: 1'
+              summary: 'failed members in cluster blue: 1 (web-3)'
               description: >
-                List them with "muster members --status failed", and run "muster member NAME" to see
-                why one failed. If a host is permanently gone, run "muster force-leave NAME" to
-                resolve this alert.
+                Run "muster why web-3" to see why it failed, and "muster members --status failed"
+                to list all failed members. If that host is permanently gone, remove it with "muster
+                force-leave web-3".
       - {eval_time: 5m, alertname: MusterMostMembersGone}
       - {eval_time: 30s, alertname: MusterAgentCutOff}
       - eval_time: 2m
@@ -40,7 +43,7 @@ tests:
                 Its member list may be stale. Check its network, and that port 7946 is open for UDP
                 and TCP.
 
-  - name: two agents count different numbers of failed members
+  - name: two agents count different numbers of failed members, and name none, as in 1.0.0
     interval: 30s
     input_series:
       - {series: 'muster_info{job="muster", instance="a", cluster="blue"}', values: '1x20'}
@@ -56,9 +59,9 @@ tests:
             exp_annotations:
               summary: 'failed members in cluster blue: 41'
               description: >
-                List them with "muster members --status failed", and run "muster member NAME" to see
-                why one failed. If a host is permanently gone, run "muster force-leave NAME" to
-                resolve this alert.
+                List them with "muster members --status failed", and run "muster why" with a
+                member's name to see why it failed. If a host is permanently gone, remove it with
+                "muster force-leave".
       - {eval_time: 8m, alertname: MusterMembersFailed}
 
   - name: the link of ams breaks for a while; c stands there, and the target b has a label "zone"
@@ -173,9 +176,8 @@ tests:
             exp_annotations:
               summary: 'no instance of web is up in cluster shop'
               description: >
-                To find the cause, run "muster services NAME -o wide" or "muster history NAME". If
-                the service is no longer needed, run "muster deregister NAME --retire" on a scraped
-                host.
+                To find the cause, run "muster why web" or "muster history web". If the service is
+                no longer needed, run "muster deregister web --retire" on a scraped host.
       - {eval_time: 50m, alertname: MusterServiceDown, exp_alerts: *web_is_down}
 
   - name: a crash loop is reported once, although its instance is up and two agents see it
@@ -203,8 +205,9 @@ tests:
             exp_annotations:
               summary: an instance of web in cluster shop keeps going down
               description: >
-                It has crashed or failed its health check at least three times. Run "muster services
-                NAME" to find the instance, and "muster history NAME" to see the reasons.
+                It has crashed or failed its health check at least three times. Run "muster why web"
+                to find the instance and the cause, and "muster history web" to see the earlier
+                failures.
       - {eval_time: 6m, alertname: MusterServiceDown}
       - {eval_time: 16m, alertname: MusterCrashLoop}
 
@@ -276,3 +279,122 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterMembersFailed}
       - {eval_time: 5m, alertname: MusterZoneLost}
+
+  - name: each cluster gets its own names, and the target b has a label "member"
+    interval: 1m
+    input_series:
+      - {series: 'muster_info{job="x", instance="a", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="x", instance="a", status="failed"}', values: '2x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="web-3"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="db-2"}', values: '1x9'}
+      - {series: 'muster_info{job="x", instance="b", cluster="red", member="b"}', values: '1x9'}
+      - series: 'muster_members{job="x", instance="b", status="failed", member="b"}'
+        values: '1x9'
+      - series: 'muster_member_failed{job="x", instance="b", member="b", exported_member="app-1"}'
+        values: '1x9'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MusterMembersFailed
+        exp_alerts:
+          - exp_labels: {severity: page, cluster: blue}
+            exp_annotations:
+              summary: 'failed members in cluster blue: 2 (db-2, web-3)'
+              description: >
+                Run "muster why db-2" to see why it failed, and "muster members --status failed"
+                to list all failed members. If that host is permanently gone, remove it with "muster
+                force-leave db-2".
+          - exp_labels: {severity: page, cluster: red}
+            exp_annotations:
+              summary: 'failed members in cluster red: 1 (app-1)'
+              description: >
+                Run "muster why app-1" to see why it failed, and "muster members --status failed"
+                to list all failed members. If that host is permanently gone, remove it with "muster
+                force-leave app-1".
+
+  - name: in a partition, the larger side supplies the names, although two jobs scrape c
+    interval: 1m
+    input_series:
+      - {series: 'muster_info{job="x", instance="a", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="x", instance="a", status="failed"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="c"}', values: '1x9'}
+      - {series: 'muster_info{job="x", instance="b", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="x", instance="b", status="failed"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="b", member="c"}', values: '1x9'}
+      - {series: 'muster_info{job="x", instance="c", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="x", instance="c", status="failed"}', values: '2x9'}
+      - {series: 'muster_member_failed{job="x", instance="c", member="a"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="c", member="b"}', values: '1x9'}
+      - {series: 'muster_info{job="y", instance="c", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="y", instance="c", status="failed"}', values: '2x9'}
+      - {series: 'muster_member_failed{job="y", instance="c", member="a"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="y", instance="c", member="b"}', values: '1x9'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MusterMembersFailed
+        exp_alerts:
+          - exp_labels: {severity: page, cluster: blue}
+            exp_annotations:
+              summary: 'failed members in cluster blue: 1 (c)'
+              description: >
+                Run "muster why c" to see why it failed, and "muster members --status failed"
+                to list all failed members. If that host is permanently gone, remove it with "muster
+                force-leave c".
+
+  - name: many members fail, and the summary names at most ten
+    interval: 1m
+    input_series:
+      - {series: 'muster_info{job="x", instance="a", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="x", instance="a", status="failed"}', values: '30x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="a"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="b"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="c"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="d"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="e"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="f"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="g"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="h"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="i"}', values: '1x9'}
+      - {series: 'muster_member_failed{job="x", instance="a", member="j"}', values: '1x9'}
+      - {series: 'muster_info{job="x", instance="b", cluster="blue"}', values: '1x9'}
+      - {series: 'muster_members{job="x", instance="b", status="failed"}', values: '30x9'}
+      - {series: 'muster_member_failed{job="x", instance="b", member="k"}', values: '1x9'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MusterMembersFailed
+        exp_alerts:
+          - exp_labels: {severity: page, cluster: blue}
+            exp_annotations:
+              summary: >-
+                failed members in cluster blue: 30 (including a, b, c, d, e, f, g, h, i, j)
+              description: >
+                Run "muster why a" to see why it failed, and "muster members --status failed"
+                to list all failed members. If that host is permanently gone, remove it with "muster
+                force-leave a".
+
+  - name: no command names the service "(other)"
+    interval: 1m
+    input_series:
+      - {series: 'muster_info{job="x", instance="a", cluster="shop"}', values: '1x9'}
+      - series: 'muster_service_instances{job="x", instance="a", service="(other)", status="up"}'
+        values: '0x9'
+      - series: >-
+          muster_service_problems{job="x", instance="a", service="(other)", problem="crash_loop"}
+        values: '1x9'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MusterServiceDown
+        exp_alerts:
+          - exp_labels: {severity: page, cluster: shop, service: (other)}
+            exp_annotations:
+              summary: no instance of (other) is up in cluster shop
+              description: >
+                There are too many services to name each one. Run "muster services" to find it.
+      - eval_time: 3m
+        alertname: MusterCrashLoop
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: shop, service: (other), problem: crash_loop}
+            exp_annotations:
+              summary: an instance of (other) in cluster shop keeps going down
+              description: >
+                It has crashed or failed its health check at least three times. There are too many
+                services to name each one. Run "muster services" to find it.
