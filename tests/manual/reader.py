@@ -207,7 +207,7 @@ class Page:
         end = time.monotonic() + (hosts.DEADLINE if LOOKS.match(command) else 0)
         typed = checkout.for_host(command, host)
         code, output = host.type(typed)
-        if re.match(r"sudo (?:systemctl )?reboot\b", command):
+        if re.search(r"(?:^|&& )sudo (?:systemctl )?reboot\b", command):
             host.start_after_reboot()
             return
         while code != expected and code not in (2, 127) and time.monotonic() < end:
