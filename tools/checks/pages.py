@@ -51,18 +51,18 @@ def links(tree: Tree) -> Iterator[Finding]:
 
 
 def reachable(tree: Tree) -> Iterator[Finding]:
-    """Links lead from README.md to each page. Both READMEs link to each page of the manual."""
+    """Links lead from README.md to each page. The manual's index links to each of its pages."""
     def linked(page: str) -> set[str]:
         return {path if path in tree else f"{path}/README.md" for _, path, _ in _links(tree, page)}
 
     reached = ["README.md"]
     for page in reached:
         reached += [path for path in linked(page) if path.endswith(".md") and path not in reached]
-    indexes = {path: linked(path) | {path} for path in ("README.md", f"{policy.MANUAL}README.md")}
+    index = f"{policy.MANUAL}README.md"
+    listed = linked(index) | {index}
     for page, _ in tree.select(".md"):
-        if page.startswith(policy.MANUAL):
-            for index in (index for index, pages in indexes.items() if page not in pages):
-                yield Finding(page, 1, f"{index} has no link to this page of the manual")
+        if page.startswith(policy.MANUAL) and page not in listed:
+            yield Finding(page, 1, f"{index} has no link to this page of the manual")
         elif page not in reached:
             yield Finding(page, 1, "no links lead here from README.md")
 

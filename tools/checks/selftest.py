@@ -210,7 +210,10 @@ PAGES = [
                   "src/c.md": "[x](manual/a.md)"}),
     ("reachable", 0, {"README.md": "[x](a)", "a/README.md": "[x](b.md#c)", "a/b.md": ""}),
     ("reachable", 2, {"README.md": "`a.md`", "a.md": "[x](b.md)", "b.md": "[x](a.md)"}),
-    ("reachable", 2, {"README.md": "[x](src/manual/README.md) [x](src/manual/b.md)",
+    ("reachable", 0, {"README.md": "[x](src/manual/README.md)",
+                      "src/manual/README.md": "[x](a.md)", "src/manual/a.md": ""}),
+    ("reachable", 1, {"README.md": "", "src/manual/README.md": ""}),
+    ("reachable", 1, {"README.md": "[x](src/manual/README.md) [x](src/manual/b.md)",
                       "src/manual/README.md": "[x](a.md)", "src/manual/a.md": "",
                       "src/manual/b.md": ""}),
     ("table-files", 0, {"src/a/README.md": TABLE + "| `b`, `b.*`, `c/`, `KIND_test.cc` | `e` |\n"

@@ -1,4 +1,4 @@
-"""The README alone gives a demo, and a cluster of three hosts: by Bazel, then by the package."""
+"""The README alone gives a demo, a cluster of three hosts, and an upstream list for nginx."""
 
 import dataclasses
 import os
@@ -10,7 +10,7 @@ from reader import before
 from reader import wait_for
 
 AGENT = "-- agent"
-shown_tables = []
+SERVICE = "-- run --service"
 
 
 def without_times(table):
@@ -21,11 +21,6 @@ def without_times(table):
 def wait_for_row(page, pattern, words="members"):
     command = checkout.for_host(f"bazel run //:muster -- {words}", page.web1)
     wait_for(lambda: re.search(pattern, page.web1.type(command)[1]), f"web-1 shows '{pattern}'")
-
-
-@after("STATUS")
-def remember_the_table(page):
-    shown_tables.append(page.block.text)
 
 
 @after("tools/demo")
@@ -45,9 +40,9 @@ def the_third_host_does_the_same(page):
         wait_for_row(page, rf"{name} +alive +\S+ +\S+ +[\d.]+ms")  # probed, so it has an RTT
 
 
-@after("-- members")
+@after("STATUS")
 def members_prints_what_is_shown(page):
-    assert without_times(page.output) == without_times(shown_tables[0]), page.output
+    assert without_times(page.output) == without_times(page.block.text), page.output
 
 
 @before("presence list")
@@ -60,17 +55,21 @@ def the_record_lasts_an_hour(page):
     assert re.search(r"web-1 \* +10.0.1.11:7946 +\S+ +(?:59|60)m", page.output), page.output
 
 
-@before("apt install")
-def agents_leave_and_fail(page):
+@before("feed nginx")
+def the_instance_has_passed_its_check(page):
+    wait_for_row(page, r"web +web-2 +10.0.1.12:8080 +up", "services")
+
+
+@after("feed nginx")
+def the_feed_lists_the_instance(page):
+    assert "server 10.0.1.12:8080;" in page.output, page.output
+
+
+def finish(page):
+    """A stopped agent is listed as `left`, and a killed one as `failed`."""
+    page.job(SERVICE, page.web2).stop()
     page.job(AGENT, page.web3).stop()
     wait_for_row(page, "web-3 +left")
     page.job(AGENT, page.web2).stop("KILL")
     wait_for_row(page, "web-2 +failed")
     page.job(AGENT, page.web1).stop()
-
-
-@after("sudo muster join")
-def three_hosts_are_in_the_named_cluster(page):
-    for host in page.hosts:
-        host.expect("muster members --status alive --expect 3")
-        host.expect("muster status | grep ^Cluster", "shop-prod")
