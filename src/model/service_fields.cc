@@ -89,8 +89,10 @@ absl::Status ParseField(const ServiceField& field, const std::string& text, Chec
     if (source == CheckSource::kApi) {
       return Error(errors::kBadField, quoted + " is not a duration such as 2s");
     }
+    const std::string example =
+        source == CheckSource::kCommandLine ? "--" + key + " 90s" : key + " = \"2s\"";
     return Error(code, quoted + " is not a duration",
-                 "write a number and its unit, such as " + key + " = \"2s\"");
+                 "write a number and its unit, such as " + example);
   } else if constexpr (std::is_same_v<T, Address>) {
     MUSTER_ASSIGN_OR_RETURN(*value, ParseServiceIp(text));
   } else {
