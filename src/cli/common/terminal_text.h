@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "src/base/time.h"
+#include "src/model/spelling.h"  // IWYU pragma: export
 
 namespace muster::cli {
 
@@ -49,12 +50,7 @@ std::string FormatAge(Duration age);
 // The exact duration: "10s", "250ms", "1m30s", "1.500s".
 std::string FormatSpan(Duration d);
 
-// The candidate with the fewest edits from `typed`: insert, delete, replace, or swap two
-// neighbours. Words of three letters and more may differ by one edit, and those of six and more by
-// two. Leading dashes do not count. A candidate that begins with three letters or more of `typed`
-// counts as one edit. Empty if there is no near one.
-std::string Nearest(std::string_view typed, const std::vector<std::string>& candidates);
-// "did you mean 'NEAREST'?", or empty.
-std::string DidYouMean(std::string_view typed, const std::vector<std::string>& candidates);
+using model::DidYouMean;
+using model::Nearest;
 
 }  // namespace muster::cli
