@@ -129,9 +129,10 @@ Error FindListenerFault(const Listeners& listeners, const Address& where, bool i
   // A NAT can lead to another namespace, or to any address of this one but the loopback.
   if (!is_local && (found.empty() || outward != found.end())) return {};
   if (found.empty()) {
-    return {errors::kNoListener, absl::StrCat("no process is listening on port ", where.port()),
+    return {errors::kNoListener, absl::StrCat("no process is listening on TCP port ", where.port()),
             absl::StrCat("start the service, or correct the port in ", PlaceOfPort(owner),
-                         "; a container must publish the port")};
+                         "; a container must publish the port, and a UDP service needs an exec: "
+                         "check or the check 'none'")};
   }
   return ListensElsewhere(outward != found.end() ? *outward : found[0], where, is_local, owner);
 }
@@ -139,7 +140,7 @@ Error FindListenerFault(const Listeners& listeners, const Address& where, bool i
 Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local,
                      AddressOf owner) {
   if (!is_local && owner != AddressOf::kHost) {
-    return {errors::kNoListener, "no process accepts connections at " + where.ToString(),
+    return {errors::kNoListener, "no process accepts TCP connections at " + where.ToString(),
             absl::StrCat("start the service there, and configure it to listen on ",
                          where.IpToString(), " or on ", WildcardFor(where),
                          "; or correct the address and port in ", PlaceOfPort(owner))};
@@ -149,7 +150,7 @@ Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_l
   std::vector<Address> found = listeners.On(where.port());
   if (!is_local && found.empty()) {
     return {errors::kNoListener,
-            absl::StrCat("no process is listening on port ", where.port(),
+            absl::StrCat("no process is listening on TCP port ", where.port(),
                          " in this network namespace"),
             "start the service; if it runs elsewhere, forward " + where.ToString() + " to it"};
   }
