@@ -20,6 +20,9 @@ class HttpAnswer {
   // it needs more input.
   std::optional<CheckResult> Add(std::string_view bytes);
 
+  // After Add() has returned the status: the bytes of the final response that have arrived.
+  const std::string& start() const { return unread_; }
+
   // Returns the result to report if the server closes the connection before the status.
   static CheckResult CutShort();
 
@@ -27,5 +30,9 @@ class HttpAnswer {
   std::string unread_;
   size_t total_ = 0;
 };
+
+// Returns the start of the body of an HTTP response, which may be incomplete. The result has at
+// most model::CheckFailure::kOutputBytesMax bytes.
+std::string StartOfBody(std::string_view response);
 
 }  // namespace muster::runtime

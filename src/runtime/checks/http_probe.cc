@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/runtime/checks/error_codes.h"
+#include "src/runtime/checks/listeners.h"
 
 namespace muster::runtime {
 namespace {
@@ -29,8 +30,8 @@ CheckResult ApplyExpectedStatuses(CheckResult result, const std::vector<int>& st
 
 }  // namespace
 
-HttpProbe::HttpProbe(uv_loop_t* loop, const CheckTarget* target)
-    : loop_(loop), target_(*target), tls_(loop, &drain_) {
+HttpProbe::HttpProbe(uv_loop_t* loop, const CheckTarget* target, ResponseDrain::BodyHandler on_body)
+    : loop_(loop), target_(*target), on_body_(std::move(on_body)), tls_(loop, &drain_) {
   resolver_.Start(loop, Address());
 }
 
@@ -139,6 +140,13 @@ CheckResult HttpProbe::TimeOut() const {
   return result;
 }
 
+// A caller of the API must not read other servers through the agent, such as an admin port.
+bool HttpProbe::MayKeepBody() const {
+  if (target_.source != CheckSource::kApi) return true;
+  const Address& server = addresses_[dialed_ - 1];
+  return server.port() == service_.address.port() && IsLocalIp(server);
+}
+
 void HttpProbe::Abort(CheckResult result) {
   if (step_ == Step::kIdle || aborted_) return;
   aborted_ = std::move(result);
@@ -151,7 +159,9 @@ void HttpProbe::Finish(CheckResult result) {
   if (aborted_) result = *std::exchange(aborted_, std::nullopt);
   step_ = Step::kIdle;
   limit_.Stop();
-  std::exchange(done_, nullptr)(ApplyExpectedStatuses(std::move(result), target_.statuses));
+  result = ApplyExpectedStatuses(std::move(result), target_.statuses);
+  if (result.kind == CheckResult::Kind::kHttpStatus && MayKeepBody()) drain_.KeepBody(on_body_);
+  std::exchange(done_, nullptr)(result);
 }
 
 }  // namespace muster::runtime

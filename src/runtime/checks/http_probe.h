@@ -29,8 +29,10 @@ class HttpProbe {
  public:
   using Done = std::function<void(const CheckResult& result)>;
 
-  // `target` must outlive the probe.
-  HttpProbe(uv_loop_t* loop, const CheckTarget* target);
+  // `target` must outlive the probe. After `done` has got a bad status, `on_body` gets the start of
+  // that response's body, if it has one.
+  HttpProbe(uv_loop_t* loop, const CheckTarget* target,
+            ResponseDrain::BodyHandler on_body = nullptr);
 
   // Starts an attempt for the service at the given address. `done` runs on the loop, possibly
   // within Start() or Stop().
@@ -51,11 +53,13 @@ class HttpProbe {
   const WebHost& Host() const;
   std::string Request() const;
   CheckResult TimeOut() const;
+  bool MayKeepBody() const;
   void Abort(CheckResult result);
   void Finish(CheckResult result);
 
   uv_loop_t* const loop_;
   const CheckTarget& target_;
+  const ResponseDrain::BodyHandler on_body_;
   Resolver resolver_;
   // True while a DNS lookup is in progress. A lookup can outlast the attempt that started it, in
   // which case the next attempt waits for its result.

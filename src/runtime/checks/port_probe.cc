@@ -129,7 +129,7 @@ void PortProbe::Read(ssize_t size) {
   if (drain_ != nullptr && result->kind == CheckResult::Kind::kHttpStatus) {
     int fd = -1;
     uv_fileno(reinterpret_cast<uv_handle_t*>(&socket_), &fd);
-    drain_->Start(fd, "");
+    drain_->Start(fd, {.start = answer_.start()});
   }
   Finish(*std::move(result));
 }

@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "src/runtime/checks/http_answer.h"
+
 namespace muster::runtime {
 namespace {
 
@@ -19,10 +21,15 @@ void SendLastBytes(int socket, const std::string& bytes) {
 
 }  // namespace
 
-void ResponseDrain::Start(int socket, std::string last_bytes) {
+ResponseDrain::~ResponseDrain() {
+  on_body_ = nullptr;
+  Close();
+}
+
+void ResponseDrain::Start(int socket, OpenResponse response) {
   Close();
   socket_ = fcntl(socket, F_DUPFD_CLOEXEC, 0);
-  last_bytes_ = std::move(last_bytes);
+  response_ = std::move(response);
   bytes_ = 0;
   if (socket_ < 0 || poll_.Open(this, uv_poll_init, loop_, socket_) != 0) return Close();
   uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int error, int) {
@@ -30,6 +37,10 @@ void ResponseDrain::Start(int socket, std::string last_bytes) {
     error == 0 ? self->Read() : self->Close();
   });
   CloseWithin(kTimeMaxMs);
+}
+
+void ResponseDrain::KeepBody(BodyHandler handler) {
+  if (socket_ >= 0) on_body_ = std::move(handler);
 }
 
 void ResponseDrain::CloseWithin(uint64_t delay_ms) {
@@ -40,7 +51,7 @@ void ResponseDrain::CloseWithin(uint64_t delay_ms) {
     // A server that ignores "Connection: close" waits for the next request, and may serve nobody
     // else meanwhile. One that is only slow can still send the rest.
     if (bytes_ == seen) {
-      SendLastBytes(socket_, std::exchange(last_bytes_, {}));
+      SendLastBytes(socket_, std::exchange(response_.close_notify, {}));
       shutdown(socket_, SHUT_WR);
     }
     CloseWithin(until_ms - limit_.now_ms());
@@ -52,15 +63,31 @@ void ResponseDrain::Read() {
   const ssize_t size = recv(socket_, buffer, sizeof buffer, MSG_DONTWAIT);
   if (size < 0 && errno == EAGAIN) return;
   if (size > 0) bytes_ += static_cast<size_t>(size);
+  if (size > 0 && on_body_) Keep({buffer, static_cast<size_t>(size)});
   if (size <= 0 || bytes_ > kBytesMax) Close();
+}
+
+void ResponseDrain::Keep(std::string_view received) {
+  response_.start += response_.decrypt ? response_.decrypt(received) : std::string(received);
+  if (response_.start.size() >= kKeptBytesMax) DeliverBody();
+}
+
+void ResponseDrain::DeliverBody() {
+  const BodyHandler handler = std::exchange(on_body_, nullptr);
+  if (!handler) return;
+  // The TLS session can still hold a part of the record with the status line.
+  if (response_.decrypt) response_.start += response_.decrypt("");
+  if (const std::string body = StartOfBody(response_.start); !body.empty()) handler(body);
 }
 
 void ResponseDrain::Close() {
   if (socket_ < 0) return;
   limit_.Stop();
   poll_.Close();
-  SendLastBytes(socket_, last_bytes_);
+  SendLastBytes(socket_, response_.close_notify);
   close(std::exchange(socket_, -1));
+  DeliverBody();
+  response_ = {};
 }
 
 }  // namespace muster::runtime

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/runtime/checks/check_command.h"
+#include "src/runtime/checks/check_text.h"
 
 namespace muster::runtime {
 namespace {
@@ -22,6 +23,8 @@ constexpr Duration kRetryAfter = Duration::Millis(100);
 constexpr Duration kConfirmAfter = Duration::Seconds(1);
 // A failed command waits this long for its cause.
 constexpr uint64_t kCausePatienceMs = 1000;
+// The name of a check in a reason is short, so that the rest of the reason fits.
+constexpr size_t kNameInReasonBytesMax = 30;
 
 // Names the health check, because a bare "exit code 1" could also be that of the application.
 std::string ReasonOfRun(const ProgramRun::Result& run) {
@@ -43,23 +46,6 @@ CheckResult ResultOfRun(const ProgramRun::Result& run) {
           .lacks_datastore = run.lacks_datastore};
 }
 
-// All members get this name, so it omits what can be secret: arguments, the query string, and the
-// path of a full URL. It is short, so that the rest of the reason fits.
-std::string PublicNameOf(const CheckTarget& check) {
-  constexpr size_t kBytesMax = 30;
-  std::string name = check.port == 0 ? "tcp" : absl::StrCat("tcp:", check.port);
-  if (check.kind == CheckTarget::Kind::kExec) {
-    const std::string program(ProgramOfCommand(check.text));
-    name = program.empty() ? "exec" : "exec:" + program.substr(program.rfind('/') + 1);
-  } else if (check.kind == CheckTarget::Kind::kHttp) {
-    name = check.has_tls ? "https:" : "http:";
-    name += check.server.is_set() ? "//" + check.server.text
-                                  : check.text.substr(0, check.text.find_first_of("?#"));
-  }
-  if (name.size() > kBytesMax) name.resize(name.find(':'));
-  return name;
-}
-
 }  // namespace
 
 ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every,
@@ -73,7 +59,10 @@ ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, D
       disk_(loop, kCausePatienceMs) {
   for (const CheckTarget& part : target_.parts()) {
     const bool is_http = part.kind == CheckTarget::Kind::kHttp;
-    http_.push_back(is_http ? std::make_unique<HttpProbe>(loop, &part) : nullptr);
+    const auto on_body = [this, &part](const std::string& body) {
+      if (&part == failed_part_ && on_body_ && !closed_) on_body_(MaskOutput(part, body));
+    };
+    http_.push_back(is_http ? std::make_unique<HttpProbe>(loop, &part, on_body) : nullptr);
   }
   Schedule(Duration::Zero());
 }
@@ -130,8 +119,8 @@ void ServiceCheck::End(CheckResult result) {
     result.part = part_;
     if (current().port != 0) result.dialed = where_.WithPort(current().port);
     if (!target_.list.empty()) {
-      result.reason =
-          absl::StrCat("check ", part_ + 1, " (", PublicNameOf(current()), "): ", result.reason);
+      const std::string name = PublicNameOf(current(), kNameInReasonBytesMax);
+      result.reason = absl::StrCat("check ", part_ + 1, " (", name, "): ", result.reason);
     }
   }
   part_ = 0;
@@ -139,6 +128,7 @@ void ServiceCheck::End(CheckResult result) {
 }
 
 void ServiceCheck::EndRound(const CheckResult& result) {
+  failed_part_ = nullptr;
   if (is_well_ && !result.is_well()) {
     // A closed port leaves no doubt.
     if (result.kind != CheckResult::Kind::kRefused && ++failures_ < target_.failures) {
@@ -148,6 +138,7 @@ void ServiceCheck::EndRound(const CheckResult& result) {
   }
   if (!is_well_ && result.is_well()) pause_ = every_;
   is_well_ = result.is_well();
+  if (!is_well_) failed_part_ = &target_.parts()[result.part];
   failures_ = 0;
   Schedule(pause_);
   pause_ = std::min(pause_ * 2, every_);

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "src/base/address.h"
@@ -29,6 +30,9 @@ class ServiceCheck {
   ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every, Done done);
 
   const CheckTarget& target() const { return target_; }
+  // An HTTP check does not wait for the body. If `done` has got a bad status, `handler` then gets
+  // the start of the body, after MaskOutput(). It must not call Close().
+  void OnBody(ResponseDrain::BodyHandler handler) { on_body_ = std::move(handler); }
   // The service may be about to change: the next checks come sooner.
   void Hurry();
   // For the next checks.
@@ -50,8 +54,10 @@ class ServiceCheck {
   Address where_;
   const Duration every_;
   const Done done_;
-  Timer timer_{loop_};  // for the next check
-  Duration pause_;      // after the next result
+  ResponseDrain::BodyHandler on_body_;
+  const CheckTarget* failed_part_ = nullptr;  // of the latest result, if `done_` has got it
+  Timer timer_{loop_};                        // for the next check
+  Duration pause_;                            // after the next result
   bool is_well_ = false;
   int failures_ = 0;  // in a row, that have not counted yet
   uint8_t part_ = 0;  // the check that is running, or runs next

@@ -5,6 +5,7 @@
 #include <gnutls/x509.h>
 
 #include <array>
+#include <cerrno>
 #include <map>
 #include <mutex>
 #include <string_view>
@@ -160,34 +161,71 @@ ssize_t Completed(Step step) {
 }
 
 CheckResult SendAndRead(gnutls_session_t session, const CheckTarget& target,
-                        std::string_view request) {
+                        std::string_view request, HttpAnswer* answer) {
   while (!request.empty()) {
     const ssize_t sent =
         Completed([&] { return gnutls_record_send(session, request.data(), request.size()); });
     if (sent < 0) break;  // the read finds the server's alert
     request.remove_prefix(static_cast<size_t>(sent));
   }
-  HttpAnswer answer;
   std::array<char, 256> buffer;
   while (true) {
     const ssize_t size =
         Completed([&] { return gnutls_record_recv(session, buffer.data(), buffer.size()); });
     if (size <= 0) return SessionFailure(session, target, size, true);
-    if (auto result = answer.Add({buffer.data(), static_cast<size_t>(size)})) {
+    if (auto result = answer->Add({buffer.data(), static_cast<size_t>(size)})) {
       return *std::move(result);
     }
   }
 }
 
-// Encrypts the alert without sending it, because servers abort their response when they get it.
-void RecordCloseNotify(gnutls_session_t session, std::string* record) {
-  gnutls_transport_set_ptr(session, record);
-  gnutls_transport_set_push_function(session, [](void* to, const void* bytes, size_t size) {
-    static_cast<std::string*>(to)->append(static_cast<const char*>(bytes), size);
-    return static_cast<ssize_t>(size);
-  });
-  gnutls_bye(session, GNUTLS_SHUT_WR);
-}
+struct TlsSession {
+  TlsSession() = default;
+  TlsSession(const TlsSession&) = delete;
+  TlsSession& operator=(const TlsSession&) = delete;
+  ~TlsSession() {
+    if (handle != nullptr) gnutls_deinit(handle);
+  }
+
+  // From now on, the session uses `input` and `output` instead of its socket.
+  void Detach() {
+    gnutls_transport_set_ptr(handle, this);
+    gnutls_transport_set_push_function(handle, [](void* self, const void* bytes, size_t size) {
+      static_cast<TlsSession*>(self)->output.append(static_cast<const char*>(bytes), size);
+      return static_cast<ssize_t>(size);
+    });
+    gnutls_transport_set_pull_function(handle, [](void* self, void* bytes, size_t size) -> ssize_t {
+      std::string& unread = static_cast<TlsSession*>(self)->input;
+      size = unread.copy(static_cast<char*>(bytes), size);
+      unread.erase(0, size);
+      if (size == 0) errno = EAGAIN;
+      return size == 0 ? -1 : static_cast<ssize_t>(size);
+    });
+  }
+
+  // Encrypts the alert without sending it, because servers abort their response when they get it.
+  std::string CloseNotify() {
+    gnutls_bye(handle, GNUTLS_SHUT_WR);
+    return std::exchange(output, {});
+  }
+
+  std::string Decrypt(std::string_view received) {
+    input += received;
+    std::string text;
+    std::array<char, 4096> buffer;
+    while (true) {
+      const size_t unread = input.size();
+      const ssize_t size = gnutls_record_recv(handle, buffer.data(), buffer.size());
+      if (size > 0) text.append(buffer.data(), static_cast<size_t>(size));
+      // A message that only GnuTLS needs, such as a session ticket, also gives GNUTLS_E_AGAIN.
+      if (size <= 0 && (size != GNUTLS_E_AGAIN || input.size() == unread)) return text;
+    }
+  }
+
+  std::shared_ptr<const Trust> trust;  // `handle` points into it
+  gnutls_session_t handle = nullptr;
+  std::string input, output;
+};
 
 }  // namespace
 
@@ -239,21 +277,22 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
 }
 
 CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost& host,
-                           const Trust& trust, const std::string& request,
-                           const std::function<void()>& established, std::string* close_notify) {
+                           std::shared_ptr<const Trust> trust, const std::string& request,
+                           const std::function<void()>& established, OpenResponse* response) {
   std::string name = host.name;
   if (name.ends_with('.')) name.pop_back();
   std::array<gnutls_typed_vdata_st, 2> wanted = {
       {{GNUTLS_DT_KEY_PURPOSE_OID, BytesForGnuTls(GNUTLS_KP_TLS_WWW_SERVER), 0},
        {GNUTLS_DT_DNS_HOSTNAME, BytesForGnuTls(name.c_str()), 0}}};
+  const auto owner = std::make_shared<TlsSession>();
+  owner->trust = std::move(trust);
   gnutls_session_t session = nullptr;
   if (gnutls_init(&session, GNUTLS_CLIENT | GNUTLS_NO_SIGNAL) < 0) return CannotSetUpTls();
-  const auto close_session = [](gnutls_session_t ended) { gnutls_deinit(ended); };
-  const std::unique_ptr<gnutls_session_int, decltype(close_session)> owner(session);
+  owner->handle = session;
   if (gnutls_set_default_priority_append(session, "-VERS-TLS1.0:-VERS-TLS1.1", nullptr, 0) < 0) {
     return CannotSetUpTls();
   }
-  gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, trust.credentials);
+  gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, owner->trust->credentials);
   // SNI takes names, not addresses.
   if (!host.is_ip) gnutls_server_name_set(session, GNUTLS_NAME_DNS, name.data(), name.size());
   if (target.is_insecure) IgnoreKeyUsage(session);
@@ -266,13 +305,16 @@ CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost&
   }
   if (end < 0) return SessionFailure(session, target, end, false);
   established();
-  CheckResult result = SendAndRead(session, target, request);
-  if (result.kind == CheckResult::Kind::kHttpStatus) RecordCloseNotify(session, close_notify);
-  // nginx ends the handshake without one, and then refuses the request.
-  if (result.kind == CheckResult::Kind::kHttpStatus && result.number == 400 &&
-      gnutls_certificate_client_get_request_status(session) != 0) {
+  HttpAnswer answer;
+  CheckResult result = SendAndRead(session, target, request, &answer);
+  if (result.kind != CheckResult::Kind::kHttpStatus) return result;
+  // nginx completes the handshake without a client certificate, and then rejects the request.
+  if (result.number == 400 && gnutls_certificate_client_get_request_status(session) != 0) {
     result.cause = NoClientCertificate().cause;
   }
+  owner->Detach();
+  *response = {answer.start(), [owner](std::string_view bytes) { return owner->Decrypt(bytes); },
+               owner->CloseNotify()};
   return result;
 }
 

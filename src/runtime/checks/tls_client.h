@@ -6,6 +6,7 @@
 
 #include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/check_target.h"
+#include "src/runtime/checks/response_drain.h"
 
 // The blocking steps of an HTTPS health check. Call these functions only on a TlsExchange thread.
 
@@ -33,10 +34,9 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
 
 // Performs the TLS handshake with `host`, calls `established`, sends `request`, and returns the
 // HTTP status or the failure. It has no timeout; call shutdown() on the socket to interrupt it.
-// `close_notify` receives the TLS record that ends the session, which the caller must send after
-// reading the rest of the response.
+// After a status, `response` has what is needed to read the rest, which any one thread may do.
 CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost& host,
-                           const Trust& trust, const std::string& request,
-                           const std::function<void()>& established, std::string* close_notify);
+                           std::shared_ptr<const Trust> trust, const std::string& request,
+                           const std::function<void()>& established, OpenResponse* response);
 
 }  // namespace muster::runtime

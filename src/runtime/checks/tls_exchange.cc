@@ -89,7 +89,7 @@ struct TlsExchange::Job {
     if (!loaded.is_well()) return loaded;
     Begin(Step::kHandshake);
     return RequestOverTls(
-        socket, target, host, *trust, request, [this] { Begin(Step::kRequest); }, &close_notify);
+        socket, target, host, trust, request, [this] { Begin(Step::kRequest); }, &response);
   }
 
   void Run() {
@@ -104,7 +104,7 @@ struct TlsExchange::Job {
   WebHost host;
   std::string request;
   std::shared_ptr<const Trust> trust;  // the thread's, until it ends
-  std::string close_notify;            // the same
+  OpenResponse response;               // the same
 
   std::mutex lock;  // for all that follows
   Step step = Step::kFile;
@@ -129,7 +129,7 @@ void TlsExchange::Start(int socket, const CheckTarget& target, const WebHost& ho
     const CheckResult result = self.job_->result;
     held.unlock();
     if (result.kind == CheckResult::Kind::kHttpStatus) {
-      self.drain_->Start(self.job_->socket, self.job_->close_notify);
+      self.drain_->Start(self.job_->socket, std::move(self.job_->response));
     }
     self.Finish(result);
   });
