@@ -23,12 +23,14 @@
 #include <span>
 #include <string_view>
 #include <typeinfo>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
 #include "src/base/version.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/programs/journal.h"
 
 namespace muster::agent {
 namespace {
@@ -46,7 +48,7 @@ constexpr size_t kFramesMax = 40;
 // These are set before the handler is installed.
 struct {
   bool is_json = false;
-  bool has_time = true;
+  bool is_journal = false;
   void (*flush)() = nullptr;
   void (*glog_handler)(int, siginfo_t*, void*) = nullptr;
   char build_id[129] = "";
@@ -65,13 +67,15 @@ size_t frame_count = 0;
 class CrashLine {
  public:
   explicit CrashLine(const char* event) {
-    if (crash_setup.has_time) AddTime();
+    if (crash_setup.is_journal) Append(runtime::kJournalError);
+    if (crash_setup.is_json || !crash_setup.is_journal) AddTime();
     Add("level", "error");
     Add("event", event);
   }
 
   void Add(const char* key, const char* value) {
-    if (size_ > 0 || crash_setup.is_json) Append(!crash_setup.is_json ? " " : size_ ? "," : "{");
+    const bool is_first = !std::exchange(has_field_, true);
+    Append(crash_setup.is_json ? (is_first ? "{" : ",") : (is_first ? "" : " "));
     const char* const key_quote = crash_setup.is_json ? "\"" : "";
     const char* const quote = std::strchr(value, ' ') != nullptr ? "\"" : key_quote;
     for (const char* part :
@@ -109,6 +113,7 @@ class CrashLine {
 
   char text_[4096] = {};  // a pipe takes this much atomically
   size_t size_ = 0;
+  bool has_field_ = false;
 };
 
 std::span<const ElfW(Phdr)> SegmentsOf(const dl_phdr_info& module) {
@@ -264,9 +269,9 @@ void ObtainGlogHandler() {
 
 }  // namespace
 
-void ReportCrashes(LogFormat format, bool has_time, void (*flush)()) {
+void ReportCrashes(LogFormat format, bool is_journal, void (*flush)()) {
   crash_setup.is_json = format == LogFormat::kJson;
-  crash_setup.has_time = has_time;
+  crash_setup.is_journal = is_journal;
   crash_setup.flush = flush;
   dl_iterate_phdr(ReadBuildId, nullptr);
 

@@ -9,7 +9,7 @@ namespace muster::agent {
 //
 // Call it once, on the main thread, before there are other threads. A stack overflow is reported
 // only on this thread. Under a sanitizer, it handles only SIGABRT, and logs no backtrace.
-void ReportCrashes(LogFormat format, bool has_time, void (*flush)());
+void ReportCrashes(LogFormat format, bool is_journal, void (*flush)());
 
 // Sends the report to `fd` instead of standard error. Any thread may call it.
 void SetCrashReportDescriptor(int fd);

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string_view>
@@ -24,6 +23,7 @@
 #include "src/runtime/event_log.h"
 #include "src/runtime/log_writer.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/programs/journal.h"
 #include "src/store/disk/data_folder.h"
 
 namespace muster::agent {
@@ -51,6 +51,14 @@ std::string Format(std::string_view level, std::string_view fields) {
   return FormatLogLine(log_format, now_us, level, fields);
 }
 
+// The same for the destination of the log, which can be the journal.
+std::string FormatForLog(std::string_view level, std::string_view fields) {
+  const std::string line = Format(level, fields);
+  if (file_writer != nullptr || level == "info") return line;
+  return runtime::WithJournalPriority(
+      level == "error" ? runtime::kJournalError : runtime::kJournalWarning, line);
+}
+
 class Sink : public google::LogSink {
  public:
   explicit Sink(LogWriter* writer) : writer_(writer) {}
@@ -58,7 +66,7 @@ class Sink : public google::LogSink {
   void send(google::LogSeverity severity, const char*, const char*, int,
             const google::LogMessageTime&, const char* message, size_t length) override {
     constexpr const char* kLevels[] = {"info", "warning", "error", "error"};
-    writer_->Write(Format(kLevels[severity], {message, length}));
+    writer_->Write(FormatForLog(kLevels[severity], {message, length}));
   }
 
  private:
@@ -83,7 +91,7 @@ absl::StatusOr<int> OpenLogFile(const std::string& path) {
 void LogFailedCheck(std::string_view text) {
   const std::string line = Format("error", text.substr(0, text.find('\n')));
   if (file_writer != nullptr) file_writer->Write(line);
-  LogWriter::StandardError().Write(line);
+  LogWriter::StandardError().Write(runtime::WithJournalPriority(runtime::kJournalError, line));
 }
 
 }  // namespace
@@ -96,8 +104,9 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
   }
   log_format = format;
   // The journal shows its own time before each line. Programs that read JSON want one all the same.
-  has_own_clock = format == LogFormat::kJson || !log_file.empty() || !IsStandardErrorTheJournal();
-  LogWriter::SetFormat([](const std::string& fields) { return Format("warning", fields); });
+  const bool is_journal = log_file.empty() && runtime::IsStandardErrorTheJournal();
+  has_own_clock = format == LogFormat::kJson || !is_journal;
+  LogWriter::SetFormat([](const std::string& fields) { return FormatForLog("warning", fields); });
   google::InitGoogleLogging("muster");
   SetLogLevel(level);
   FLAGS_logtostderr = false;
@@ -109,7 +118,7 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
   google::AddLogSink(new Sink(file_writer != nullptr ? file_writer : &LogWriter::StandardError()));
   GlogSink::Install();
   SetCheckPrinter(LogFailedCheck);
-  ReportCrashes(format, has_own_clock, [] { FlushLog(); });
+  ReportCrashes(format, is_journal, [] { FlushLog(); });
   return absl::OkStatus();
 }
 
@@ -166,14 +175,6 @@ void FlushLog(int millis_max) {
   };
   const TimePoint until = runtime::MonotonicNow() + Duration::Millis(millis_max);
   while (is_writing() && runtime::MonotonicNow() < until) poll(nullptr, 0, 1);
-}
-
-bool IsStandardErrorTheJournal() {
-  // DEVICE:INODE. A child whose standard error goes elsewhere inherits the variable, too.
-  const char* stream = std::getenv("JOURNAL_STREAM");
-  struct stat own = {};
-  return stream != nullptr && fstat(STDERR_FILENO, &own) == 0 &&
-         std::to_string(own.st_dev) + ":" + std::to_string(own.st_ino) == stream;
 }
 
 std::string FormatLogLine(LogFormat format, std::optional<int64_t> unix_us, std::string_view level,

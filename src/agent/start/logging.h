@@ -33,9 +33,6 @@ void ReopenLog(const std::string& log_file);
 // A process that crashes does the same.
 void FlushLog(int millis_max = 1000);
 
-// Whether systemd's journal reads standard error, by $JOURNAL_STREAM. It notes when each line came.
-bool IsStandardErrorTheJournal();
-
 // One line of the log, with its newline. It begins with time and level. `fields` is the text of a
 // runtime::LogLine; any other text becomes the value of "message". An unset time is left out.
 //   kText   time=2026-12-22T18:00:00.123Z level=info event=member.joined member=web-1

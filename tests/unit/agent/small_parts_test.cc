@@ -25,6 +25,7 @@
 #include "src/member/common/host_facts.h"
 #include "src/member/common/start_failure.h"
 #include "src/member/own_identity.h"
+#include "src/runtime/programs/journal.h"
 #include "tests/testing/error_parts.h"
 #include "tests/testing/temp_folder.h"
 
@@ -65,11 +66,11 @@ TEST(ServiceManagerTest, KnowsTheJournal) {
   struct stat own = {};
   ASSERT_EQ(fstat(STDERR_FILENO, &own), 0);
   const std::string stream = std::to_string(own.st_dev) + ":" + std::to_string(own.st_ino);
-  EXPECT_FALSE(IsStandardErrorTheJournal());
+  EXPECT_FALSE(runtime::IsStandardErrorTheJournal());
   setenv("JOURNAL_STREAM", stream.c_str(), 1);
-  EXPECT_TRUE(IsStandardErrorTheJournal());
+  EXPECT_TRUE(runtime::IsStandardErrorTheJournal());
   setenv("JOURNAL_STREAM", (stream + "1").c_str(), 1);
-  EXPECT_FALSE(IsStandardErrorTheJournal()) << "it was that of the parent";
+  EXPECT_FALSE(runtime::IsStandardErrorTheJournal()) << "it was that of the parent";
   unsetenv("JOURNAL_STREAM");
 }
 
