@@ -26,6 +26,7 @@
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
+#include "src/cli/misspelled_variables.h"
 #include "src/cli/retype.h"
 #include "src/cli/run/supervisor.h"
 #include "src/cli/settings/agent_options.h"
@@ -150,6 +151,7 @@ class Parser {
   Failure Corrected(const Failure& failure) const;
   void NoteFlags();
   std::vector<std::string> RepeatedFlags() const;
+  std::vector<std::string> MisspelledVariables() const;
   void ApplyEnvironment();
   std::vector<Failure> ApplyFile();
   std::optional<Failure> ApplyItem(const ConfigItem& item, const std::string& path);
@@ -364,6 +366,18 @@ std::vector<std::string> Parser::RepeatedFlags() const {
   return flags;
 }
 
+// If a setting has a value anyway, a similar variable probably belongs to the user's own script.
+std::vector<std::string> Parser::MisspelledVariables() const {
+  std::set<std::string> known;
+  std::vector<std::string> unset;
+  for (const Bound& bound : bound_) {
+    if (bound.def->layers == Layers::kNone) continue;
+    known.insert(bound.def->env());
+    if (Applies(bound) && bound.option->count() == 0) unset.push_back(bound.def->env());
+  }
+  return WarnOfMisspelledVariables(sources_.environment, known, unset);
+}
+
 void Parser::ApplyEnvironment() {
   for (const Bound& bound : bound_) {
     if (!Applies(bound) || bound.def->layers == Layers::kNone) continue;
@@ -521,7 +535,11 @@ Parsed Parser::Parse() {
   } catch (const CLI::Error& error) {
     return Corrected(FailureOf(error));
   }
-  return CommandLine{*Selected(), global_, RepeatedFlags()};
+  CommandLine line = {*Selected(), global_, RepeatedFlags()};
+  // The agent's warnings go to its log.
+  std::ranges::copy(MisspelledVariables(),
+                    std::back_inserter(settings_ ? settings_->agent.warnings : line.warnings));
+  return line;
 }
 
 // An argument that the parser refuses can be a token without its flag, or behind a wrong one.

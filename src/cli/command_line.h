@@ -33,6 +33,7 @@ struct CommandLine {
   CommandDef command;
   GlobalOptions global;
   std::vector<std::string> repeated = {};  // flags of which only the last value counts
+  std::vector<std::string> warnings = {};
 };
 
 // Finds wrong options without an agent.
@@ -49,6 +50,7 @@ struct Sources {
   std::string program = "muster";  // as the user has typed it
   // Runs before any file is read, if --timeout limits the command. Can be unset.
   std::function<void(const GlobalOptions& global)> on_time_limit = nullptr;
+  std::vector<std::string> environment = {};  // NAME=VALUE; it is only searched for mistakes
 };
 
 // A text (--help, --version) is to be printed on standard output.

@@ -39,6 +39,7 @@
 #include "src/member/common/host_facts.h"
 #include "src/member/common/start_failure.h"
 #include "src/runtime/programs/descriptors.h"
+#include "src/runtime/programs/journal.h"
 
 namespace muster::cli {
 namespace {
@@ -189,6 +190,11 @@ int output_error = 0;  // the errno of standard output
 // Writes to standard output or standard error. An Output::Writer.
 bool WriteAll(Output::Stream stream, std::string_view text) {
   const int fd = stream == Output::Stream::kData ? STDOUT_FILENO : STDERR_FILENO;
+  std::string prefixed;
+  if (fd == STDERR_FILENO && (text.starts_with("error: ") || text.starts_with("warning: "))) {
+    text = prefixed = runtime::WithJournalPriority(
+        text.starts_with("error: ") ? runtime::kJournalError : runtime::kJournalWarning, text);
+  }
   while (!text.empty()) {
     const ssize_t written = write(fd, text.data(), text.size());
     if (written < 0 && errno != EINTR) {
@@ -310,6 +316,7 @@ ExitCode RunCommandLine(const CommandLine& line) {
         "warning: " + flag + " is repeated; only its last value is used" +
         (takes_list ? R"(; for several checks, write --check '["tcp", "http:/ready"]')" : ""));
   }
+  for (const std::string& warning : line.warnings) output.Talk("warning: " + TerminalSafe(warning));
   if (!line.command.keeps_signals) OnSignal(SIGINT, ExitAtInterrupt);
   if (line.command.keeps_signals && line.global.timeout_given) {
     output.Talk(
@@ -338,8 +345,11 @@ void ReserveClosedStandardStreams() {
 int Main(const char* program, std::vector<std::string> args) {
   ReserveClosedStandardStreams();
   runtime::NoteGivenDescriptors();
-  Parsed parsed = ParseCommandLine(
-      {std::move(args), GetEnv, member::FromUserFolder, DefaultConfigFile, program, KeepTimeLimit});
+  std::vector<std::string> environment;
+  for (char** entry = environ; *entry != nullptr; ++entry) environment.emplace_back(*entry);
+  Parsed parsed =
+      ParseCommandLine({std::move(args), GetEnv, member::FromUserFolder, DefaultConfigFile, program,
+                        KeepTimeLimit, std::move(environment)});
   if (const auto* failure = std::get_if<Failure>(&parsed)) {
     WriteAll(Output::Stream::kTalk, FormatFailure(*failure));
     return static_cast<int>(failure->exit);

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace muster::cli {
+
+// Returns a warning for each variable whose name resembles one in `unset`, but is not in `known`.
+// `environment` has entries of the form NAME=VALUE. The warnings never contain a value.
+std::vector<std::string> WarnOfMisspelledVariables(const std::vector<std::string>& environment,
+                                                   const std::set<std::string>& known,
+                                                   const std::vector<std::string>& unset);
+
+}  // namespace muster::cli
