@@ -60,7 +60,7 @@ std::string FromUserFolder(const std::string& path) {
 
 std::string RemedyForSecret(const std::string& path, const std::string& command) {
   struct statvfs disk {};
-  if (statvfs(path.c_str(), &disk) != 0 || (disk.f_flag & ST_RDONLY) == 0) return "run: " + command;
+  if (statvfs(path.c_str(), &disk) != 0 || (disk.f_flag & ST_RDONLY) == 0) return command;
   return "mount it with mode 0400 for this user, or use a copy: install -m 600 " + ShellWord(path) +
          " COPY";
 }

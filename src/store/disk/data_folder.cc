@@ -186,7 +186,7 @@ absl::Status CheckDataFolder(const std::string& path, const struct stat& info, u
   }
   if ((info.st_mode & 0022) != 0) {
     return Untrusted(path, "other users can write to it, and replace this host's identity",
-                     "run: chmod go-w " + ShellWord(path));
+                     "chmod go-w " + ShellWord(path));
   }
   return absl::OkStatus();
 }
