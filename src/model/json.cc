@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "src/base/strings.h"
+#include "src/base/time.h"
 #include "src/model/error_codes.h"
 
 namespace muster::model {
@@ -84,6 +85,13 @@ std::string FormatTime(int64_t unix_us) {
   return absl::StrCat(time.year(), "-", two(time.month()), "-", two(time.day()), "T",
                       two(time.hour()), ":", two(time.minute()), ":", two(time.second()), ".",
                       absl::Dec(unix_ms % 1000, absl::kZeroPad3), "Z");
+}
+
+std::optional<int64_t> ParseTimeOrAge(std::string_view text, int64_t now_us) {
+  if (const std::optional<int64_t> time = ParseTime(text)) return time;
+  Duration age;
+  return ParseDuration(std::string(text), &age) ? std::optional(now_us - age.micros())
+                                                : std::nullopt;
 }
 
 std::optional<int64_t> ParseTime(std::string_view text) {

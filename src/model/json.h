@@ -50,6 +50,8 @@ std::string DumpJson(const Json& value);
 // Times look like "2026-01-31T12:00:00.250Z". ParseTime accepts all of RFC 3339, also "+01:00".
 std::string FormatTime(int64_t unix_us);
 std::optional<int64_t> ParseTime(std::string_view text);
+// Accepts a time, or an age such as "1h".
+std::optional<int64_t> ParseTimeOrAge(std::string_view text, int64_t now_us);
 
 using StringMap = std::vector<std::pair<std::string, std::string>>;
 using CountMap = std::vector<std::pair<std::string, int64_t>>;

@@ -1,12 +1,14 @@
 #include "src/api/incidents/incidents.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
+#include "src/api/incidents/deployments.h"
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
 #include "src/model/names.h"
@@ -22,35 +24,24 @@ constexpr int64_t kTogetherUs = 5'000'000;
 constexpr int64_t kRepeatUs = 60'000'000;
 // So does one that has not been up in between, as during a restart of its host.
 constexpr int64_t kResumeUs = 600'000'000;
-// An incident of repeated outages names this many different reasons.
+// An incident of instances names this many different reasons.
 constexpr size_t kReasonsMax = 3;
 // Before 0.10.1, events do not say `known`. Then a join so soon after a start is taken for one.
 constexpr int64_t kArrivalUs = 30'000'000;
 
 std::string ExplainIncident(const EventAnswer& event) {
   if (event.type == "member.failed" && event.detail) return *event.detail;
-  const std::string reason = event.reason.value_or("");
-  static const std::map<std::string, std::string> kMeanings = {
-      {"process gone",
-       "connections are refused: its agent is not running, or a firewall rejects them"},
-      {"process frozen",
-       "connections are accepted but get no response: its agent is frozen, or the host is down "
-       "behind a proxy"},
-      {"host unreachable", "the host is down or unreachable"},
-      {"lossy", "its network lost 40% or more of its packets"},
-      {"flapping", "it failed again soon after recovering"},
-      {"no answer", "it did not respond"},
-      {"left by itself", "graceful shutdown"},
-      {"forced to leave", "removed with 'muster force-leave'"},
-      {"evicted", "evicted with 'muster force-leave --evict'"},
-      {"replaced", "another host took over its name or address"},
-  };
-  const auto found = kMeanings.find(reason);
-  return found == kMeanings.end() ? reason : found->second;
+  return MeaningOfReason(event.reason.value_or(""));
 }
 
 void AddOnce(const std::string& text, std::vector<std::string>* list) {
   if (std::find(list->begin(), list->end(), text) == list->end()) list->push_back(text);
+}
+
+// `event` is one that Finder::TakeService() has renamed.
+Deployments::Instance InstanceOf(const EventAnswer& event, const std::string& service,
+                                 const StringMap& tags, int64_t since_us) {
+  return {event.member->id, service, event.member->name, tags, since_us};
 }
 
 class Finder {
@@ -69,6 +60,7 @@ class Finder {
     std::optional<size_t> failure;  // an incident; unset: it is only suspect, or drains
     bool is_draining = false;
     std::string reason = {};  // why it drains
+    StringMap tags = {};      // when it began to drain
   };
   // The latest failure of an instance.
   struct LastFailure {
@@ -91,10 +83,14 @@ class Finder {
   }
   void TakeMember(const EventAnswer& event, const std::string& type);
   void TakeService(EventAnswer event);
-  // `service` identifies the service on its member.
+  // In these three, `service` identifies the service on its member.
+  void RecoverInstance(const EventAnswer& event, const std::string& service);
+  void StopInstance(const EventAnswer& event, const std::string& service, bool is_news);
   void FailInstance(const EventAnswer& event, const std::string& service);
   // The instance is not broken. `has_ended`: it has recovered or has been stopped.
   void EndInstanceFailure(const EventAnswer& event, bool has_ended);
+  void AddStops(const std::vector<Deployments::Stop>& stops);
+  void AddDeployment(Incident incident);
   void TakeSelf(const EventAnswer& event, const std::string& type);
   void Fail(const EventAnswer& event, const std::string& what);
   // The incident, if this agent only shows the change because it hears nobody.
@@ -135,13 +131,14 @@ class Finder {
   // By the id of the instance. An instance can get a new port at each start, so these are also
   // stored by service and member, with and without the reason.
   std::map<std::string, LastFailure> last_failures_;
+  Deployments deployments_;
   int64_t now_us_ = 0;
 };
 
 size_t Finder::Find(const std::string& kind, int64_t begin_us, const std::string& what,
                     const std::string& why) {
   for (size_t i = found_.size(); i-- > 0;) {
-    if (now_us_ - groups_[i].last_us > kTogetherUs || groups_[i].kind != kind) continue;
+    if (std::abs(now_us_ - groups_[i].last_us) > kTogetherUs || groups_[i].kind != kind) continue;
     groups_[i].last_us = now_us_;
     found_[i].begin_us = std::min(found_[i].begin_us, begin_us);
     return i;
@@ -238,6 +235,7 @@ void Finder::Return(const EventAnswer& event) {
             : Find("silent", trouble.begin_us, "did not respond, but recovered in time",
                    "not reported as failed");
     AddOnce(event.member->name, &found_[index].members);
+    found_[index].is_planned = trouble.is_draining;
     End(index, now_us_);
     return;
   }
@@ -263,6 +261,7 @@ void Finder::BeginAbsence(const EventAnswer& event, const std::string& what,
   Incident& incident = found_[index];
   // A member that has left need not come back.
   incident.end = event.to == "away" ? Incident::End::kOpen : Incident::End::kNone;
+  incident.is_planned = event.reason != "replaced";
   AddOnce(event.member->name, &incident.members);
   AddOnce(event.member->name, &incident.missing);
   absences_[event.member->id] = {event.member->name, now_us_, index};
@@ -287,6 +286,7 @@ void Finder::Joined(const EventAnswer& event) {
 }
 
 void Finder::Started(const EventAnswer& event) {
+  AddStops(deployments_.TakeAllStops());
   // Nobody watched the members meanwhile.
   for (const auto& [id, trouble] : troubles_) {
     if (!trouble.failure) continue;
@@ -318,6 +318,7 @@ void Finder::Started(const EventAnswer& event) {
                   : reason == "muster restart" ? "restarted"
                                                : "was not running";
   incident.why = stop_reason_ ? *stop_reason_ : reason;
+  incident.is_planned = reason == "muster restart";
   stop_reason_.reset();
   if (last_ran) start_ = found_.size();
   found_.push_back(std::move(incident));
@@ -340,8 +341,7 @@ void Finder::TakeMember(const EventAnswer& event, const std::string& type) {
   } else if (type == "member.restarted") {
     troubles_.erase(event.member->id);
     // Each is news of its own, also in an upgrade of all hosts.
-    const size_t index = Find(type + event.id, now_us_, "restarted",
-                              "its agent was replaced or started again; not reported as failed");
+    const size_t index = Find(type + event.id, now_us_, "restarted its agent", "");
     AddOnce(event.member->name, &found_[index].members);
   } else if (type == "member.left") {
     Leave(event);
@@ -373,18 +373,19 @@ void Finder::TakeService(EventAnswer event) {
   const auto trouble = troubles_.find(event.member->id);
   const bool is_failing = trouble != troubles_.end() && trouble->second.failure;
   if (event.type == "service.up") {
-    EndInstanceFailure(event, true);
-    Return(event);
+    RecoverInstance(event, service);
   } else if (event.type == "service.draining") {
     EndInstanceFailure(event, true);
     Trouble& drain = TroubleOf(*event.member);
-    drain.is_draining = true;
+    if (!std::exchange(drain.is_draining, true)) drain.tags = event.service->tags;
     drain.reason = reason;
   } else if (phase == model::Phase::kBroken) {
+    AddStops(deployments_.TakeStop(event.member->id));
     FailInstance(event, service);
   } else if (event.type == model::kInstanceChanged || phase == model::Phase::kStarting) {
     EndInstanceFailure(event, kind == model::ReasonKind::kRemoved);
-    Return(event);  // ends a drain
+    // This ends a drain, which may be part of a deployment.
+    deployments_.HasStopped(event.member->id) ? EndTrouble(event) : Return(event);
   } else if (phase == model::Phase::kLost && !is_member_in_trouble && event.from != "down") {
     FailInstance(event, service);  // the events of its member are not in this history
   } else if (phase == model::Phase::kLost || kind == model::ReasonKind::kAwayMember ||
@@ -393,13 +394,59 @@ void Finder::TakeService(EventAnswer event) {
     EndInstanceFailure(event, kind == model::ReasonKind::kLeftMember);
     EndTrouble(event);
   } else {
-    EndInstanceFailure(event, true);
-    EndTrouble(event);
     // While it is stopped, its health check can report one reason after another.
-    if (is_failing || event.from != "down" || kind == model::ReasonKind::kStoppedApplication) {
-      Add(event, "stopped", reason);
-    }
+    const bool is_news =
+        is_failing || event.from != "down" || kind == model::ReasonKind::kStoppedApplication;
+    StopInstance(event, service, is_news);
   }
+}
+
+void Finder::RecoverInstance(const EventAnswer& event, const std::string& service) {
+  const auto trouble = troubles_.find(event.member->id);
+  const bool was_failing = trouble != troubles_.end() && trouble->second.failure;
+  std::optional<Deployments::Instance> drained;
+  if (trouble != troubles_.end() && trouble->second.is_draining) {
+    drained = InstanceOf(event, service, trouble->second.tags, trouble->second.begin_us);
+  }
+  EndInstanceFailure(event, true);
+  const Deployments::Instance instance = InstanceOf(event, service, event.service->tags, now_us_);
+  const bool is_new = !was_failing && event.from != "up" && event.from != "draining";
+  std::optional<Incident> deployment = deployments_.NoteUp(instance, drained, is_new);
+  if (!deployment) return Return(event);
+  EndTrouble(event);
+  AddDeployment(*std::move(deployment));
+}
+
+void Finder::StopInstance(const EventAnswer& event, const std::string& service, bool is_news) {
+  const auto trouble = troubles_.find(event.member->id);
+  const bool has_drained = trouble != troubles_.end() && trouble->second.is_draining;
+  const Deployments::Instance instance =
+      has_drained ? InstanceOf(event, service, trouble->second.tags, trouble->second.begin_us)
+                  : InstanceOf(event, service, event.service->tags, now_us_);
+  EndInstanceFailure(event, true);
+  EndTrouble(event);
+  if (!is_news) return;
+  std::optional<Incident> replacement =
+      deployments_.NoteStop({instance, now_us_, event.reason.value_or("")});
+  if (replacement) AddDeployment(*std::move(replacement));
+}
+
+void Finder::AddStops(const std::vector<Deployments::Stop>& stops) {
+  const int64_t now_us = now_us_;
+  for (const Deployments::Stop& stop : stops) {
+    now_us_ = stop.at_us;
+    const std::string& service = subjects_.at(stop.instance.label).second;
+    Incident& incident =
+        found_[Find("stopped " + service + " " + stop.reason, now_us_, "stopped", stop.reason)];
+    incident.is_planned = true;
+    AddOnce(stop.instance.label, &incident.members);
+  }
+  now_us_ = now_us;
+}
+
+void Finder::AddDeployment(Incident incident) {
+  found_.push_back(std::move(incident));
+  groups_.push_back({"deployment", now_us_});
 }
 
 void Finder::FailInstance(const EventAnswer& event, const std::string& service) {
@@ -425,8 +472,9 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
     const bool has_exit_code =
         model::KindOfReason(event.reason.value_or("")) == model::ReasonKind::kFailedApplication;
     if (earlier == nullptr && crashes > 1 && !has_exit_code) earlier = recent(service);
+    const std::string kind = "went down " + event.service->name + " " + why;
     trouble.failure =
-        earlier != nullptr ? earlier->incident : Find("went down" + why, now_us_, "went down", why);
+        earlier != nullptr ? earlier->incident : Find(kind, now_us_, "went down", why);
   }
   Incident& incident = found_[*trouble.failure];
   incident.end = Incident::End::kOpen;
@@ -436,8 +484,7 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
   for (const std::string& key : {id, service, service + why}) {
     last_failures_[key] = {*trouble.failure, now_us_, crashes};
   }
-  if (!is_new_outage) return;
-  ++incident.outages;
+  if (is_new_outage) ++incident.outages;
   std::set<std::string>& reasons = groups_[*trouble.failure].reasons;
   if (reasons.size() < kReasonsMax && reasons.insert(why).second && reasons.size() > 1) {
     incident.why += "; " + why;
@@ -503,6 +550,7 @@ void Finder::Take(const EventAnswer& event) {
 }
 
 std::vector<Incident> Finder::Finish() {
+  AddStops(deployments_.TakeAllStops());
   for (const auto& [id, trouble] : troubles_) {
     if (trouble.failure) continue;
     // This is how it is at this moment.
@@ -512,6 +560,7 @@ std::vector<Incident> Finder::Finish() {
                    ? Find("draining" + trouble.reason, now_us_, "is draining", trouble.reason)
                    : Find("suspect", now_us_, "is not responding", "")];
     incident.members.push_back(trouble.name);
+    incident.is_planned = trouble.is_draining;
     incident.end = Incident::End::kOpen;
   }
   for (Incident& incident : found_) {
@@ -526,10 +575,10 @@ std::vector<Incident> Finder::Finish() {
     }
     if (incident.what != "failed" || incident.members.size() == 1) continue;
     incident.what = "failed together";
-
-    if (incident.members.size() * 2 > cluster_size_ && !incident.does_host_answer) {
-      incident.why += "; this agent was probably on the smaller side of a network partition";
-    }
+    if (incident.does_host_answer) continue;
+    incident.why += incident.members.size() * 2 > cluster_size_
+                        ? "; this agent was probably on the smaller side of a network partition"
+                        : "; the cause may be a network partition or a shared outage";
   }
   std::stable_sort(found_.begin(), found_.end(),
                    [](const Incident& a, const Incident& b) { return a.begin_us < b.begin_us; });
@@ -537,6 +586,26 @@ std::vector<Incident> Finder::Finish() {
 }
 
 }  // namespace
+
+std::string MeaningOfReason(const std::string& reason) {
+  static const std::map<std::string, std::string> kMeanings = {
+      {"process gone",
+       "connections are refused: its agent is not running, or a firewall rejects them"},
+      {"process frozen",
+       "connections are accepted but get no response: its agent is frozen, or the host is down "
+       "behind a proxy"},
+      {"host unreachable", "the host is down or unreachable"},
+      {"lossy", "its network lost 40% or more of its packets"},
+      {"flapping", "it failed again soon after recovering"},
+      {"no answer", "it did not respond"},
+      {"left by itself", "graceful shutdown"},
+      {"forced to leave", "removed with 'muster force-leave'"},
+      {"evicted", "evicted with 'muster force-leave --evict'"},
+      {"replaced", "another host took over its name or address"},
+  };
+  const auto found = kMeanings.find(reason);
+  return found == kMeanings.end() ? reason : found->second;
+}
 
 std::vector<Incident> FindIncidents(const std::vector<EventAnswer>& events, size_t cluster_size,
                                     const ZoneLosses& zones) {

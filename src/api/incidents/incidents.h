@@ -31,9 +31,17 @@ struct Incident {
   bool does_host_answer = false;  // of a member that has failed
   std::vector<std::string> by;    // members that noticed it
   bool is_failure = false;        // a member or an instance failed, or this agent had a fault
+  bool is_planned = false;        // a deployment, a stop, maintenance or planned downtime
   std::set<std::string> hosts, services;  // the plain names behind `members`
   size_t outages = 0;  // of instances; more than `members` if some went down repeatedly
+
+  bool LastsUntil(int64_t unix_us) const {
+    return end == End::kOpen || begin_us >= unix_us || end_us >= unix_us;
+  }
 };
+
+// Explains a member's `reason`, such as "process gone", in a clause.
+std::string MeaningOfReason(const std::string& reason);
 
 // Finds the incidents in the changes of a history, in order. `cluster_size` is the number of all
 // members.

@@ -43,8 +43,8 @@ std::string Summarize(const Incident& incident, bool all) {
   std::string text = ListNames(incident.members, all);
   const std::string phrase = incident.members.size() > 1 ? Plural(incident.what) : incident.what;
   if (!phrase.empty()) text += (text.empty() ? "" : " ") + phrase;
-  if (!incident.missing.empty()) text += "; not recovered: " + ListNames(incident.missing, all);
   if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + incident.why;
+  if (!incident.missing.empty()) text += "; not recovered: " + ListNames(incident.missing, all);
   return text;
 }
 

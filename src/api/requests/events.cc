@@ -64,9 +64,7 @@ absl::StatusOr<std::optional<int64_t>> ParseMoment(const Context& context,
                                                    std::string_view key) {
   const std::string* const text = target.Find(key);
   if (text == nullptr) return std::nullopt;
-  if (const std::optional<int64_t> time = ParseTime(*text)) return time;
-  Duration age;
-  if (ParseDuration(*text, &age)) return context.backend.now_us() - age.micros();
+  if (const auto time = model::ParseTimeOrAge(*text, context.backend.now_us())) return time;
   return Error(
       errors::kBadParameter,
       absl::StrCat(ToAbsl(key), " '", text->substr(0, 100),

@@ -23,6 +23,7 @@ IncidentAnswer IncidentShape(const Incident& incident) {
   if (incident.end == Incident::End::kNone) answer.ended = answer.began;
   answer.ongoing = incident.end == Incident::End::kOpen;
   answer.failure = incident.is_failure;
+  if (incident.is_planned) answer.planned = true;
   answer.summary = Summarize(incident, false);
   answer.members.assign(incident.hosts.begin(), incident.hosts.end());
   answer.services.assign(incident.services.begin(), incident.services.end());
@@ -92,10 +93,7 @@ class IncidentList {
   }
 
   void Write(const Incident& incident) {
-    if (incident.end == Incident::End::kOpen || incident.begin_us >= since_us_ ||
-        incident.end_us >= since_us_) {
-      items_.Add(DumpJson(ToJson(IncidentShape(incident))));
-    }
+    if (incident.LastsUntil(since_us_)) items_.Add(DumpJson(ToJson(IncidentShape(incident))));
   }
 
   const Backend& backend_;

@@ -15,7 +15,8 @@ struct IncidentAnswer {
   bool ongoing = false, failure = false;
   std::string summary;
   std::vector<std::string> members, services, by;
-  MUSTER_JSON_FIELDS(began, ended, ongoing, failure, summary, members, services, by)
+  IfSet<bool> planned = {};
+  MUSTER_JSON_FIELDS(began, ended, ongoing, failure, summary, members, services, by, planned)
 };
 
 struct IncidentsAnswer {

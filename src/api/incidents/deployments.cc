@@ -1,0 +1,126 @@
+#include "src/api/incidents/deployments.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/base/time.h"
+
+namespace muster::api {
+namespace {
+
+// After a longer pause, the instance was stopped rather than restarted.
+constexpr int64_t kRestartMaxUs = 600'000'000;
+// A new instance replaces an older one with other tags that begins to stop within this time.
+constexpr int64_t kOverlapMaxUs = 120'000'000;
+// Instances that came up closer together than this were started side by side.
+constexpr int64_t kAgeGapMinUs = 5'000'000;
+
+std::string LengthText(int64_t length_us) {
+  const Duration length = Duration::Micros(std::max<int64_t>(length_us, 1000));
+  if (length < Duration::Seconds(1) || length >= Duration::Seconds(60)) {
+    return FormatDuration(length);
+  }
+  return absl::StrCat((length.millis() + 500) / 1000, "s");
+}
+
+// Such as "v=1 to v=2, added canary".
+std::string DescribeTagChanges(const StringMap& before, const StringMap& after) {
+  const auto text = [](const auto& tag) {
+    return tag.second.empty() ? tag.first : tag.first + "=" + tag.second;
+  };
+  std::map<std::string, std::string> removed(before.begin(), before.end());
+  std::vector<std::string> changes;
+  for (const auto& tag : after) {
+    const auto old = removed.find(tag.first);
+    if (old == removed.end()) {
+      changes.push_back("added " + text(tag));
+      continue;
+    }
+    if (old->second != tag.second) changes.push_back(text(*old) + " to " + text(tag));
+    removed.erase(old);
+  }
+  for (const auto& tag : removed) changes.push_back("removed " + text(tag));
+  return absl::StrJoin(changes, ", ");
+}
+
+// `phrase` is followed by the duration.
+Incident DeploymentOf(const Deployments::Instance& before, const Deployments::Instance& after,
+                      const std::string& phrase, int64_t begin_us, int64_t end_us) {
+  Incident incident;
+  incident.begin_us = begin_us;
+  incident.end_us = end_us;
+  incident.end = Incident::End::kKnown;
+  incident.is_planned = true;
+  incident.members = {before.label};
+  incident.what = phrase + " " + LengthText(end_us - begin_us);
+  incident.why = DescribeTagChanges(before.tags, after.tags);
+  return incident;
+}
+
+std::string ReplacedBy(const Deployments::Instance& successor) {
+  return "was replaced by " + successor.label.substr(0, successor.label.find(' ')) + " in";
+}
+
+}  // namespace
+
+std::optional<Incident> Deployments::NoteStop(Stop stop) {
+  const Instance& old = stop.instance;
+  if (HasStopped(old.id)) return std::nullopt;
+  const auto up_since = up_since_us_.extract(old.id);
+  if (const auto added = last_added_.extract(old.service)) {
+    const Instance& successor = added.mapped();
+    if (successor.id != old.id && successor.tags != old.tags &&
+        old.since_us - successor.since_us < kOverlapMaxUs &&
+        (!up_since || successor.since_us - up_since.mapped() > kAgeGapMinUs)) {
+      return DeploymentOf(old, successor, ReplacedBy(successor),
+                          std::min(successor.since_us, old.since_us), stop.at_us);
+    }
+  }
+  const std::string id = old.id;
+  last_stopped_[old.service] = id;
+  stops_.emplace(id, std::move(stop));
+  return std::nullopt;
+}
+
+std::optional<Incident> Deployments::NoteUp(const Instance& instance,
+                                            const std::optional<Instance>& drained, bool is_new) {
+  const int64_t now_us = instance.since_us;
+  const bool was_up = !up_since_us_.try_emplace(instance.id, now_us).second;
+  auto stop = stops_.find(instance.id);
+  if (is_new && !was_up) {
+    // An application that alternates between two ports replaces the instance that stopped last.
+    const auto other = stops_.find(last_stopped_[instance.service]);
+    const bool has_old_stop = stop == stops_.end() || now_us - stop->second.at_us >= kRestartMaxUs;
+    if (has_old_stop && other != stops_.end() && now_us - other->second.at_us < kRestartMaxUs) {
+      stop = other;
+    }
+    if (stop == stops_.end()) last_added_[instance.service] = instance;
+  }
+  if (stop == stops_.end()) {
+    if (!drained || drained->tags == instance.tags) return std::nullopt;
+    return DeploymentOf(*drained, instance, "was updated in", drained->since_us, now_us);
+  }
+  const Instance before = stops_.extract(stop).mapped().instance;
+  const std::string phrase = before.id != instance.id                   ? ReplacedBy(instance)
+                             : now_us - before.since_us < kRestartMaxUs ? "restarted in"
+                                                                        : "was stopped for";
+  return DeploymentOf(before, instance, phrase, before.since_us, now_us);
+}
+
+std::vector<Deployments::Stop> Deployments::TakeStop(const std::string& id) {
+  auto stop = stops_.extract(id);
+  if (!stop) return {};
+  return {std::move(stop.mapped())};
+}
+
+std::vector<Deployments::Stop> Deployments::TakeAllStops() {
+  std::vector<Stop> all;
+  all.reserve(stops_.size());
+  for (auto& [id, stop] : std::exchange(stops_, {})) all.push_back(std::move(stop));
+  std::ranges::stable_sort(all, {}, &Stop::at_us);
+  return all;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "src/api/incidents/incidents.h"
+#include "src/api/schema/json.h"
+
+namespace muster::api {
+
+// Pairs the planned stop of an instance with its return, or with its successor on another port, so
+// that a deployment becomes one incident.
+class Deployments {
+ public:
+  struct Instance {
+    std::string id;
+    std::string service;  // the same for all instances of one service on one member
+    std::string label;    // such as "web:8080 on n1"
+    StringMap tags;
+    int64_t since_us = 0;  // when it came up, or when it began to drain or stop
+  };
+  struct Stop {
+    Instance instance;
+    int64_t at_us = 0;
+    std::string reason;
+  };
+
+  // Returns an incident if the instance has already been replaced. Otherwise, the stop is pending.
+  std::optional<Incident> NoteStop(Stop stop);
+  // Returns an incident if this completes a deployment. `drained` is the instance at the start of
+  // the drain that ends now. `is_new`: it has not just returned from a drain or a failure.
+  std::optional<Incident> NoteUp(const Instance& instance, const std::optional<Instance>& drained,
+                                 bool is_new);
+
+  bool HasStopped(const std::string& id) const { return stops_.contains(id); }
+  // These return pending stops, oldest first, which will then be no part of a deployment.
+  std::vector<Stop> TakeStop(const std::string& id);
+  std::vector<Stop> TakeAllStops();
+
+ private:
+  std::map<std::string, Stop> stops_;  // by id
+  // By service: the id of its latest pending stop, and its latest instance that replaced no other.
+  std::map<std::string, std::string> last_stopped_;
+  std::map<std::string, Instance> last_added_;
+  std::map<std::string, int64_t> up_since_us_;  // by id
+};
+
+}  // namespace muster::api
