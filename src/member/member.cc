@@ -83,7 +83,8 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   Hooks hooks = make_hooks();
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
       &folder_, identity_->record.id(), first_address_, std::move(hooks.on_service_change),
-      std::move(hooks.on_services_moved), settings_.serves_host, settings_.options.tombstone_for});
+      std::move(hooks.on_services_moved), settings_.serves_host, settings_.options.tombstone_for,
+      settings_.check_output});
   add_facts_ = std::move(hooks.add_facts);
   cluster_change_ = std::move(hooks.cluster_change);
   const bool is_confined = hooks.user_events.is_confined;
@@ -117,8 +118,17 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   data_origin_ = std::make_unique<DataOrigin>(questions_.get(), driver_.get(), events);
   cluster_keys_ = std::make_unique<KeyService>(questions_.get(), &keys_,
                                                KeyService::MembersOf(&driver_->node()));
-  queries_ = std::make_unique<QueryHub>(QueryHub::Options{
-      .loop = loop_, .port = queries, .run = run, .summary = std::move(hooks.summarize)});
+  const auto report_checks = [this](const model::CheckQuery& query) {
+    return services_->ReportChecksTo(keys_.encryption() == seal::Encryption::kOn
+                                         ? model::CheckReader::kEncryptedPeer
+                                         : model::CheckReader::kUnencryptedPeer,
+                                     query);
+  };
+  queries_ = std::make_unique<QueryHub>(QueryHub::Options{.loop = loop_,
+                                                          .port = queries,
+                                                          .run = run,
+                                                          .summary = std::move(hooks.summarize),
+                                                          .report_checks = report_checks});
   services_->Start(driver_.get(), settings_.services, is_restart());
   keeper_ = std::make_unique<IdentityKeeper>(&folder_, &*identity_, driver_.get());
   members_ = std::make_unique<MemberFile>(

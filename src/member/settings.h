@@ -16,6 +16,7 @@
 #include "src/member/common/host_facts.h"
 #include "src/member/keys/key_settings.h"
 #include "src/member/services/service_settings.h"
+#include "src/model/check_report.h"
 #include "src/wire/message.h"
 
 namespace muster::member {
@@ -47,6 +48,7 @@ struct Settings {
   std::string data_dir;
   KeySettings keys;
   std::vector<ServiceSettings> services;
+  model::CheckOutput check_output = model::CheckOutput::kLog;
   // Whether this member is a host's agent, which saves its services across restarts. It is false in
   // the embedded library, whose services end with the application.
   bool serves_host = true;

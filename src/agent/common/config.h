@@ -48,6 +48,7 @@ struct Config : member::Config {
   std::vector<std::string> dns_domains;  // --dns-domain NAME, repeated; not given: muster.internal
   std::string dns_ttl;                   // --dns-ttl DURATION; not given: 0s
   std::string dns_near_min;              // --dns-near-min N; not given: 1
+  std::string check_output;              // --check-output log|local|cluster; not given: log
   std::string log_level = "info";        // --log-level debug|info|warning|error
   std::string log_format;                // --log-format text|json; not given: text
   std::string log_file;                  // --log-file FILE; not given: standard error

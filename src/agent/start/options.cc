@@ -155,6 +155,12 @@ constexpr Option kOptions[] = {
      "report every join and failure immediately; by default, the agent waits a few seconds to "
      "report many as a single change",
      [](const Settings& s) { return std::to_string(!s.options.batching); }},
+    {"--check-output", "WHERE", &Config::check_output,
+     "where the output of this host's failed health checks can be read: log (default), local (also "
+     "with 'muster why' on this host), or cluster (on every host, if encryption is on)",
+     [](const Settings& s) {
+       return std::string(model::kCheckOutputNames[static_cast<size_t>(s.check_output)]);
+     }},
     {"--log-level", "LEVEL", &Config::log_level, "debug, info (default), warning or error"},
     {"--log-format", "STYLE", &Config::log_format,
      "text (default: key=value pairs) or json: one object per line",

@@ -305,6 +305,18 @@ absl::Status ResolveLogging(const Config& config, Settings* settings) {
                             "use text or json");
 }
 
+absl::Status ResolveCheckOutput(const Config& config, Settings* settings) {
+  if (config.check_output.empty()) return absl::OkStatus();
+  const auto& names = model::kCheckOutputNames;
+  const auto* const found = std::ranges::find(names, config.check_output);
+  if (found == names.end()) {
+    return member::BadSetting("--check-output", config.check_output, "there is no such choice",
+                              "use log, local or cluster");
+  }
+  settings->check_output = static_cast<model::CheckOutput>(found - names.begin());
+  return absl::OkStatus();
+}
+
 // The errors of [[handler]] and [[service]] quote the value that they refuse. Names stay, because
 // they say which table is meant.
 void HideValuesOfTables(const Config& config, std::vector<absl::Status>* problems) {
@@ -352,6 +364,7 @@ CheckedSettings CheckSettings(const Config& config, const member::HostFacts& hos
   checked.Take(ResolveHttp(config), &settings.http);
   checked.Take(ResolveDns(config), &settings.dns);
   checked.Note(ResolveLogging(config, &settings));
+  checked.Note(ResolveCheckOutput(config, &settings));
   settings.handlers = ResolveHandlers(config.handlers, &checked.problems);
   settings.services =
       member::ResolveServices(config.services, &checked.problems, settings.advertise);

@@ -7,12 +7,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
+#include "src/model/check_report.h"
 
 namespace muster::model {
 
@@ -44,6 +46,11 @@ class Queries {
   // Decodes a member's response to the built-in query kSummary. Returns nullopt if it is malformed.
   virtual std::optional<MemberSummary> ReadSummary(std::string_view data) const = 0;
 
+  // The built-in query for the health checks of a service, its payload, and its response.
+  static constexpr std::string_view kChecks = "(check)";
+  virtual std::string WriteCheckQuery(const CheckQuery& query) const = 0;
+  virtual std::optional<std::vector<CheckReport>> ReadCheckReports(std::string_view data) const = 0;
+
   struct Listener {
     std::function<void(const HostId& member, core::QueryResult result)> on_result;
     std::function<void()> on_end;  // called after on_result has run for every queried member
@@ -69,7 +76,7 @@ class Queries {
   // Responds to a query that was received through Serve(). Returns false if it is not pending.
   virtual bool Answer(uint64_t id, core::QueryResult result) = 0;
 
-  // Counts the outcomes of incoming queries since startup, excluding the built-in query kSummary.
+  // Counts the outcomes of incoming queries since startup, excluding the built-in queries.
   struct Stats {
     uint64_t answered = 0;
     uint64_t failed = 0;

@@ -15,6 +15,7 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/model/check_report.h"
 #include "src/model/names.h"
 #include "src/model/phase.h"
 #include "src/model/service_fields.h"
@@ -171,6 +172,13 @@ class ServiceDirectory {
   virtual std::optional<Order> FindOrder(const ServiceKey& key) const = 0;
   // The services of this host with this name and port, whatever their address. Port 0: any.
   virtual std::vector<ServiceKey> FindKeys(const std::string& name, uint16_t port) const = 0;
+
+  // The health checks of the selected local instances, with the output that a local reader may see.
+  virtual std::vector<CheckReport> ReportChecks(const CheckQuery& query) const = 0;
+  // The holder of an instance names the check that it runs itself. `failure` has a reason if that
+  // check is failing. kNotFound: no process holds this instance.
+  virtual absl::Status NoteCheck(const ServiceKey& key, const std::string& check,
+                                 const CheckFailure& failure) = 0;
 
   // How many services count towards kPerHostMax.
   virtual size_t CountOwn() const = 0;

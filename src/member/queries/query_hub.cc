@@ -8,6 +8,7 @@
 #include "src/base/error_codes.h"
 #include "src/base/user_event.h"
 #include "src/member/queries/query_texts.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::member {
 namespace {
@@ -102,6 +103,15 @@ std::optional<model::MemberSummary> QueryHub::ReadSummary(std::string_view data)
   return DecodeSummary(data);
 }
 
+std::string QueryHub::WriteCheckQuery(const model::CheckQuery& query) const {
+  return EncodeCheckQuery(query);
+}
+
+std::optional<std::vector<model::CheckReport>> QueryHub::ReadCheckReports(
+    std::string_view data) const {
+  return DecodeCheckReports(data, runtime::MonotonicNow());
+}
+
 absl::StatusOr<model::Queries::Handle> QueryHub::Ask(core::asking::Query query, Listener listener) {
   absl::StatusOr<uint64_t> begun = Error(errors::kAgentStopping, "the agent is stopping");
   options_.run([&] { begun = options_.port->Begin(std::move(query)); }).IgnoreError();
@@ -121,11 +131,18 @@ absl::StatusOr<model::Queries::Handle> QueryHub::Ask(core::asking::Query query, 
 void QueryHub::HandleQuery(Incoming query) {
   const uint64_t id = query.id;
   if (query.name == kSummary) return Send(id, {.data = EncodeSummary(options_.summary())});
+  if (query.name == kChecks && options_.report_checks) return Send(id, ReportChecks(query.payload));
   const bool has_good_name = IsEventName(query.name);
   pending_[id].waiting = std::move(query);
   if (!has_good_name) return Finish(id, {QueryStatus::kNoHandler});
   if (suspension_) return Finish(id, FailedWith(*suspension_));
   Offer(id);
+}
+
+core::QueryResult QueryHub::ReportChecks(std::string_view payload) const {
+  const std::optional<model::CheckQuery> query = DecodeCheckQuery(payload);
+  if (!query) return FailedWith("it cannot parse the query");
+  return {.data = EncodeCheckReports(options_.report_checks(*query), runtime::MonotonicNow())};
 }
 
 void QueryHub::Offer(uint64_t id) {

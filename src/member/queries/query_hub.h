@@ -38,6 +38,8 @@ class QueryHub : public model::Queries {
     // The permanent responders. Each query is offered to them in order, before any responder that
     // was registered with Serve(). They must live until Close().
     std::vector<QueryTaker*> takers = {};
+    // Must withhold the output that another member may not have.
+    std::function<std::vector<model::CheckReport>(const model::CheckQuery&)> report_checks = {};
   };
   explicit QueryHub(Options options);
 
@@ -61,6 +63,9 @@ class QueryHub : public model::Queries {
 
   // ---- model::Queries ----
   std::optional<model::MemberSummary> ReadSummary(std::string_view data) const override;
+  std::string WriteCheckQuery(const model::CheckQuery& query) const override;
+  std::optional<std::vector<model::CheckReport>> ReadCheckReports(
+      std::string_view data) const override;
   absl::StatusOr<Handle> Ask(core::asking::Query query, Listener listener) override;
   Handle Serve(NameFilter name, std::function<void(const Incoming&)> take) override;
   bool Answer(uint64_t id, core::QueryResult result) override;
@@ -87,6 +92,7 @@ class QueryHub : public model::Queries {
   Handle MakeHandle(std::function<void()> end);
   void HandleReport(core::QueryReport report);
   void HandleQuery(Incoming query);
+  core::QueryResult ReportChecks(std::string_view payload) const;
   // Dispatches the query, if it is still waiting for a responder.
   void Offer(uint64_t id);
   void OfferAll();

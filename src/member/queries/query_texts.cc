@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "src/base/strings.h"
 #include "src/base/time.h"
 #include "src/core/guest_ports.h"
+#include "src/member/model/service_directory.h"
 
 namespace muster::member {
 namespace {
@@ -32,6 +34,68 @@ struct SummaryMessage {
   }
 };
 
+constexpr size_t kCheckTextBytesMax = model::CheckFailure::kTextBytesMax;
+
+struct CheckQueryMessage {
+  static constexpr uint8_t kKind = 2;
+
+  model::CheckQuery query = {};
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    f.Text(query.service, kCheckTextBytesMax);
+    f.Number(query.port);
+    f.Flag(query.may_operate);
+  }
+};
+
+struct CheckReportFields {
+  model::CheckReport report = {};
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    std::string ip = report.key.ip.is_set() ? report.key.ip.IpToString() : "";
+    f.Number(report.key.port);
+    f.Text(ip, kCheckTextBytesMax);
+    report.key.ip = model::ParseServiceIp(ip).value_or(Address());
+    VisitEnum(f, report.checker);
+    f.Text(report.check, kCheckTextBytesMax);
+    VisitTime(f, report.checked_at);
+    model::CheckFailure& failure = report.failure;
+    VisitTime(f, failure.at);
+    for (std::string* text : {&failure.reason, &failure.cause, &failure.advice}) {
+      f.Text(*text, kCheckTextBytesMax);
+    }
+    f.Text(failure.output, model::CheckFailure::kOutputBytesMax);
+    VisitEnum(f, report.withheld);
+  }
+
+  // Accepts the values of later versions.
+  template <typename Enum>
+  static void VisitEnum(auto& f, Enum& value) {
+    auto number = static_cast<uint8_t>(value);
+    f.Number(number);
+    value = static_cast<Enum>(number);
+  }
+
+  static void VisitTime(auto& f, TimePoint& time) {
+    bool is_set = time != TimePoint();
+    f.Flag(is_set);
+    if (is_set) f.Since(time);
+  }
+};
+
+struct CheckReportsMessage {
+  static constexpr uint8_t kKind = 3;
+
+  std::vector<CheckReportFields> reports = {};
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    f.List(reports, model::ServiceDirectory::kPerHostMax);
+  }
+};
+
 }  // namespace
 
 std::string EncodeSummary(const model::MemberSummary& summary) {
@@ -50,14 +114,47 @@ std::optional<model::MemberSummary> DecodeSummary(std::string_view data) {
   return message.summary;
 }
 
-std::string TruncateLabel(std::string_view text) {
-  size_t size = 0;
-  while (size < text.size()) {
-    const size_t next = size + std::max<size_t>(DecodeUtf8(text.substr(size)).length, 1);
-    if (next > core::asking::kQueryLabelBytesMax) break;
-    size = next;
+[[gnu::cold]] std::string EncodeCheckQuery(const model::CheckQuery& query) {
+  CheckQueryMessage message{query};
+  std::string data;
+  core::Encode(TimePoint(), message, &data);
+  return data;
+}
+
+[[gnu::cold]] std::optional<model::CheckQuery> DecodeCheckQuery(std::string_view data) {
+  CheckQueryMessage message;
+  if (!core::Decode(TimePoint(), data, &message)) return std::nullopt;
+  return std::move(message.query);
+}
+
+[[gnu::cold]] std::string EncodeCheckReports(const std::vector<model::CheckReport>& reports,
+                                             TimePoint now) {
+  constexpr size_t kOtherFieldsBytesMax = 128;  // of one report
+  CheckReportsMessage message;
+  size_t bytes = 0;
+  for (const model::CheckReport& report : reports) {
+    const model::CheckFailure& failure = report.failure;
+    bytes += kOtherFieldsBytesMax + report.check.size() + failure.reason.size() +
+             failure.cause.size() + failure.advice.size() + failure.output.size();
+    if (bytes > core::asking::kQueryBytesMax) break;
+    message.reports.push_back({report});
   }
-  return std::string(text.substr(0, size));
+  std::string data;
+  core::Encode(now, message, &data);
+  return data;
+}
+
+[[gnu::cold]] std::optional<std::vector<model::CheckReport>> DecodeCheckReports(
+    std::string_view data, TimePoint now) {
+  CheckReportsMessage message;
+  if (!core::Decode(now, data, &message)) return std::nullopt;
+  std::vector<model::CheckReport> reports;
+  for (CheckReportFields& each : message.reports) reports.push_back(std::move(each.report));
+  return reports;
+}
+
+std::string TruncateLabel(std::string_view text) {
+  return model::Truncate(text, core::asking::kQueryLabelBytesMax);
 }
 
 }  // namespace muster::member

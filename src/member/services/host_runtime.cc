@@ -22,6 +22,9 @@ class LoopCheck final : public HostRuntime::Check {
 
   const runtime::CheckTarget& target() const override { return check_->target(); }
   void MoveTo(const Address& where) override { check_->MoveTo(where); }
+  void OnBody(const runtime::ResponseDrain::BodyHandler& handler) override {
+    check_->OnBody(handler);
+  }
 
  private:
   std::unique_ptr<runtime::ServiceCheck> check_;

@@ -23,6 +23,8 @@ class HostRuntime {
     virtual ~Check() = default;
     virtual const runtime::CheckTarget& target() const = 0;
     virtual void MoveTo(const Address& where) = 0;
+    // As runtime::ServiceCheck::OnBody().
+    virtual void OnBody(const runtime::ResponseDrain::BodyHandler& /*handler*/) {}
   };
 
   virtual ~HostRuntime() = default;

@@ -14,16 +14,6 @@ namespace {
 using model::Phase;
 using model::ServiceStatus;
 
-void LogExpiredStart(const model::ServiceDirectory::Order& order) {
-  runtime::LogWarning(runtime::LogLine()
-                          .Add("event", "service.broken")
-                          .Add("service", order.key().ToString())
-                          .Add("reason", order.reason)
-                          .Add("detail", "it has not come up within its start period")
-                          .Add("start_period", FormatDuration(order.start_period))
-                          .text());
-}
-
 void LogExpiredRegistration(const model::ServiceDirectory::Order& order) {
   runtime::LogInfo(runtime::LogLine()
                        .Add("event", "service.deregistered")
@@ -108,10 +98,11 @@ TimePoint OwnServices::ExpiryOf(const Own& own) const {
   return own.since + own.order.deregister_after;
 }
 
-void OwnServices::NoteDrains() {
+void OwnServices::NotePhases() {
   for (auto& [key, own] : services_) {
     const Phase phase = own.life.phase(DowntimeOf(key));
     own.has_drained |= phase == Phase::kDraining || phase == Phase::kStopped;
+    if (phase == Phase::kBroken) own.failures.MarkAsOutage();
   }
 }
 
@@ -130,7 +121,7 @@ void OwnServices::HandleTimer() {
     auto& [key, own] = *it;
     const bool was_starting = own.life.phase(DowntimeOf(key)) == Phase::kStarting;
     own.life.Run(now);
-    if (was_starting && own.life.phase() == Phase::kBroken) LogExpiredStart(own.order);
+    if (was_starting && own.life.phase() == Phase::kBroken) LogExpiredStart(own);
     if (now < ExpiryOf(own)) {
       ++it;
       continue;

@@ -9,16 +9,12 @@
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/member/services/error_codes.h"
-#include "src/member/services/service_doctor.h"
 #include "src/model/error_codes.h"
 #include "src/model/service_fields.h"
 #include "src/model/service_reasons.h"
-#include "src/runtime/checks/check_cause.h"
 #include "src/runtime/checks/check_command.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/event_log.h"
-#include "src/runtime/peer_target.h"
-#include "src/runtime/programs/environment.h"
 
 namespace muster::member {
 namespace {
@@ -30,15 +26,6 @@ constexpr char kDisconnected[] = "the process that registered it disconnected";
 constexpr char kNotReconnected[] = "the process that registered it did not reconnect";
 
 std::string TextOf(const model::ServiceDirectory::Order& order) { return order.key().ToString(); }
-
-// Other members get it, and show it on terminals.
-std::string Clean(std::string reason) {
-  reason.resize(std::min(reason.size(), kReasonBytesMax));
-  std::replace_if(
-      reason.begin(), reason.end(),
-      [](char c) { return static_cast<uint8_t>(c) < ' ' || c == 0x7f; }, '?');
-  return reason;
-}
 
 Error InConfigFile(const std::string& service, std::string remedy) {
   return {errors::kServiceInConfig, service + " is a [[service]] in the config file of this agent",
@@ -215,6 +202,7 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   } else if (is_new) {
     own.owner = Owner::kApi;
   }
+  if (holder != 0 || is_new) own.holder_check.clear();
   if (is_new) BeginLife(&own);
   if (is_new || has_new_check) BeginCheck(key, &own);
   if (order.check.empty()) {
@@ -224,7 +212,7 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
       own.life.Reported(host_->Now(), order.status, order.reason, DowntimeOf(key));
     }
     if (order.is_overdue && order.status == ServiceStatus::kDown) own.life.SetOverdue();
-    if (has_changed) LogStatus(own);
+    if (has_changed) LogStatus(&own);
   } else if (is_new) {
     SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
@@ -303,7 +291,7 @@ void OwnServices::EndProgram(Own* own) {
   // It may have said why it ends.
   if (own->order.status == ServiceStatus::kDown) return;
   SetStatus(own, ServiceStatus::kDown, was_awaited ? kNotReconnected : kDisconnected);
-  LogStatus(*own);
+  LogStatus(own);
 }
 
 absl::Status OwnServices::Remove(const model::ServiceKey& key) {
@@ -391,7 +379,7 @@ ServiceSet OwnServices::set() const {
 }
 
 void OwnServices::Changed(bool is_urgent) {
-  NoteDrains();
+  NotePhases();
   ScheduleTimer();
   options_.changed(is_urgent);
 }
@@ -455,6 +443,7 @@ void OwnServices::BeginCheck(const Key& key, Own* own) {
   own->check = host_->StartCheck(
       std::move(target), Where(key), own->order.every,
       [this, key](const runtime::CheckResult& result) { HandleResult(key, result); });
+  own->check->OnBody([this, key](const std::string& body) { HandleBody(key, body); });
 }
 
 void OwnServices::EndCheck(Own* own) {
@@ -471,9 +460,10 @@ void OwnServices::HandleResult(const Key& key, const runtime::CheckResult& resul
       SetStatus(&own, result.is_well() ? ServiceStatus::kUp : ServiceStatus::kDown, result.reason);
   // The cause can change while the reason stays.
   const bool had_result = std::exchange(own.result, result).has_value();
+  NoteResult(&own);
   if (!has_changed && had_result && Publish(key, own) == before) return;
   // A service can be down from the last run on, whose log may be gone.
-  if (has_changed || !result.is_well()) LogStatus(own);
+  if (has_changed || !result.is_well()) LogStatus(&own);
   if (has_changed || Publish(key, own) != before) return Changed(false);
   ScheduleTimer();
 }
@@ -486,83 +476,13 @@ bool OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) 
   if (is_first || own->order.status != status) own->since = host_->Now();
   own->order.status = status;
   own->order.reason = std::move(reason);
+  if (model::KindOfReason(own->order.reason) == model::ReasonKind::kNoResultYet ||
+      own->order.reason.empty()) {
+    own->failures.Recover();
+  } else {
+    own->failures.Fail(host_->Now(), own->order.reason);
+  }
   return true;
-}
-
-// ---- Why a service is down ----
-
-void OwnServices::LogStatus(const Own& own) {
-  runtime::LogLine line;
-  line.Add("event", absl::StrCat("service.", kStatusNames[static_cast<size_t>(own.order.status)]))
-      .Add("service", TextOf(own.order));
-  if (own.order.status != ServiceStatus::kDown) {
-    runtime::LogInfo(line.text());
-    return;
-  }
-  line.Add("reason", own.order.reason);
-  // Callers of the API can change a status at any rate, and know their own reasons.
-  if (own.result) {
-    const Error cause = FindCause(own);
-    if (!cause.ok()) line.Add("cause", cause.code).Add("detail", cause.fact);
-    if (!cause.remedy.empty()) line.Add("try", cause.remedy);
-    const std::string& command = own.check->target().parts()[own.result->part].text;
-    const std::string output =
-        runtime::PlainLine(runtime::WithoutArguments(own.result->output, command));
-    if (!output.empty()) line.Add("output", output);
-    if (own.result->lacks_datastore) line.Add("note", runtime::kDatastoreWithheld);
-  }
-  runtime::LogWarning(line.text());
-}
-
-Error OwnServices::FindCause(const Own& own) {
-  const Address where = Where(own.order.key());
-  if (own.result) {
-    return runtime::FindCause(own.check->target(), where, *own.result,
-                              [this] { return host_->CurrentListeners(); });
-  }
-  if (own.is_gone()) {
-    return {errors::kNoListener, "no process holds its registration",
-            "start the service again; if it is already running, look for a failing health check in "
-            "its log; to remove it, run 'muster deregister " +
-                own.order.key().ToArguments() + "'"};
-  }
-
-  // The caller checks it. Its program need not use TCP, so only a listener proves something.
-  Error fault = runtime::FindListenerFault(
-      host_->CurrentListeners(), where, runtime::IsLocalIp(where),
-      own.order.ip.is_set() ? runtime::AddressOf::kService : runtime::AddressOf::kHost);
-  return fault.Is(errors::kListensElsewhere) ? fault : Error();
-}
-
-std::vector<model::Finding> OwnServices::Examine() {
-  std::vector<DownService> named;
-  const size_t total = services_.size();
-  size_t down = 0;
-  std::vector<std::string> expected;  // those that are down as planned
-  for (const auto& [key, own] : services_) {
-    if (own.order.status != ServiceStatus::kDown || own.is_unchecked()) continue;
-    // Other start periods do not count, because scripts run `doctor` to check a new release.
-    const model::Phase phase = own.life.phase(DowntimeOf(key));
-    if (phase == model::Phase::kStopped ||
-        (phase == model::Phase::kStarting && own.life.is_returning())) {
-      expected.push_back(absl::StrCat(key.ToString(), " is ", model::PhaseName(phase)));
-      continue;
-    }
-    if (++down > kDownServicesNamed) continue;
-    Error cause = FindCause(own);
-    if (own.result && (!own.result->output.empty() || own.result->lacks_datastore)) {
-      cause = cause.OrTry(
-          "see the health check's output in the agent's log: sudo journalctl -u muster | grep "
-          "service.down");
-    } else if (own.holder != 0 && own.order.check.empty()) {
-      cause = cause.OrTry("see the log of the process that registered it, such as 'muster run'");
-    }
-    named.push_back({TextOf(own.order), own.order.reason, std::move(cause)});
-  }
-  std::vector<model::Finding> rows;
-  if (total > 0) rows.push_back(ServicesRow(named, down, total, expected));
-  if (std::optional<model::Finding> row = maintenance_.Row()) rows.push_back(*std::move(row));
-  return rows;
 }
 
 void OwnServices::Close() {

@@ -18,14 +18,17 @@
 #include "src/core/node.h"
 #include "src/member/model/findings.h"
 #include "src/member/model/service_directory.h"
+#include "src/member/services/failure_notes.h"
 #include "src/member/services/host_runtime.h"
 #include "src/member/services/lifecycle.h"
 #include "src/member/services/maintenance.h"
 #include "src/member/services/service_file.h"
 #include "src/member/services/service_set.h"
 #include "src/member/services/service_settings.h"
+#include "src/model/check_report.h"
 #include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/check_target.h"
+#include "src/runtime/event_log.h"
 
 namespace muster::member {
 
@@ -72,6 +75,8 @@ class OwnServices {
                               const std::optional<Maintenance::Request>& request);
   absl::Status SetMaintenanceOfAll(const std::optional<std::string>& reason);
   std::vector<model::ServiceKey> KeysInMaintenance() const;
+  absl::Status NoteCheck(const model::ServiceKey& key, const std::string& check,
+                         const model::CheckFailure& failure);
 
   // Whether these can take the place of the present [[service]] tables.
   absl::Status CanConfigure(const std::vector<ServiceSettings>& configured) const;
@@ -87,7 +92,9 @@ class OwnServices {
   ServiceSet set() const;
   SavedServices saved() const;
   // For `muster doctor`: looks for the causes again. Empty if this host has no services.
-  std::vector<model::Finding> Examine();
+  std::vector<model::Finding> Examine() const;
+  // For `muster why`, with all output. Instances that are down come first. Port 0 selects all.
+  std::vector<model::CheckReport> ReportChecks(const std::string& name, uint16_t port) const;
 
   // Ends all checks. Call it before the destructor.
   void Close();
@@ -108,8 +115,11 @@ class OwnServices {
     std::string json;         // SavedServices::Entry::json, until the next order
     // The one that the order wants, or that of SeekPrograms().
     std::unique_ptr<HostRuntime::Check> check;
-    // Of the order's check: the first result that had the present reason. Unset: none has come.
-    std::optional<runtime::CheckResult> result;
+    std::optional<runtime::CheckResult> result;  // the latest one of the order's check
+    TimePoint checked_at;
+    std::string holder_check;  // the check that its holder runs, if the holder has named it
+    FailureNotes failures;
+    bool logs_next_body = false;  // its status was logged before the HTTP body had arrived
     // Set from the end of its maintenance until the next result: the reason for which it drained.
     std::optional<std::string> drain_until_checked;
     Lifecycle life;
@@ -139,9 +149,6 @@ class OwnServices {
   void HandleResult(const Key& key, const runtime::CheckResult& result);
   // False: nothing has changed.
   bool SetStatus(Own* own, model::ServiceStatus status, std::string reason) const;
-  void LogStatus(const Own& own);
-  // Why a service is down, beyond its reason. No error: nothing more is known.
-  Error FindCause(const Own& own);
   // Checks whether awaited programs still listen.
   void SeekPrograms();
   void EndPatience();
@@ -157,9 +164,22 @@ class OwnServices {
   bool IsUnused(const Key& key, const Own& own) const;
   Service Publish(const Key& key, const Own& own) const;
   TimePoint ExpiryOf(const Own& own) const;
-  void NoteDrains();
+  void NotePhases();
   void ScheduleTimer();
   void HandleTimer();
+
+  // In own_diagnosis.cc:
+  // Makes a reason fit for other members and their terminals.
+  static std::string Clean(std::string reason);
+  void NoteResult(Own* own) const;
+  void HandleBody(const Key& key, const std::string& body);
+  void LogStatus(Own* own) const;
+  void LogExpiredStart(const Own& own) const;
+  runtime::LogLevel LevelOfFailure(const Own& own) const;
+  void AddDiagnosis(const Own& own, runtime::LogLine* line) const;
+  // Why a service is down, beyond its reason. No error: nothing more is known.
+  Error FindCause(const Own& own) const;
+  model::CheckReport ReportOf(const Key& key, const Own& own) const;
 
   // In own_storage.cc:
   void Restore(const SavedServices::Entry& entry, const SavedLifecycles& lifecycles,

@@ -46,6 +46,7 @@ class ServiceKeeper : public model::ServiceDirectory {
     // balancer reads it. So it uses no files, and keeps no servers of missing members.
     bool serves_host = true;
     Duration forget_after = core::Options().tombstone_for;  // as in OwnServices::Options
+    model::CheckOutput check_output = model::CheckOutput::kLog;
   };
   explicit ServiceKeeper(Options options);
 
@@ -77,6 +78,9 @@ class ServiceKeeper : public model::ServiceDirectory {
   // For `muster doctor`. Empty if this host has no services.
   std::vector<model::Finding> Examine();
 
+  std::vector<model::CheckReport> ReportChecksTo(model::CheckReader reader,
+                                                 const model::CheckQuery& query) const;
+
   // All connections of the API have ended, but not their programs.
   void AwaitHolders() { own_.AwaitHolders(); }
   // Ends all checks. The next Flush() of the folder writes the last state. `is_goodbye`: all
@@ -100,6 +104,13 @@ class ServiceKeeper : public model::ServiceDirectory {
   }
   std::vector<model::ServiceKey> FindKeys(const std::string& name, uint16_t port) const override {
     return own_.FindKeys(name, port);
+  }
+  std::vector<model::CheckReport> ReportChecks(const model::CheckQuery& query) const override {
+    return ReportChecksTo(model::CheckReader::kThisHost, query);
+  }
+  absl::Status NoteCheck(const model::ServiceKey& key, const std::string& check,
+                         const model::CheckFailure& failure) override {
+    return own_.NoteCheck(key, check, failure);
   }
   size_t CountOwn() const override { return own_.CountOwn(); }
   absl::Status Put(const Order& order, Holder holder) override;

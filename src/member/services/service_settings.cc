@@ -34,7 +34,8 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
   if (order.port == 0) {
     return Error(errors::kBadService,
                  absl::StrCat("port '", config.port, "' is not a number from 1 to 65535"),
-                 "write the port on which the service listens, such as port = 8080");
+                 "write the port on which the service listens, such as port = 8080; for a worker "
+                 "without a port, write port = 1 and an exec: check");
   }
   model::Json texts = {
       {"check", config.check}, {"every", config.every}, {"failures", config.failures}};

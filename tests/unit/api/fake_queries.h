@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "src/api/offer/queries.h"
@@ -37,6 +38,14 @@ class FakeQueries : public Queries {
     const auto found = summaries.find(std::string(data));
     return found == summaries.end() ? std::nullopt : std::optional(found->second);
   }
+  std::string WriteCheckQuery(const model::CheckQuery& query) const override {
+    return query.service + (query.may_operate ? " with output" : "");
+  }
+  std::optional<std::vector<model::CheckReport>> ReadCheckReports(
+      std::string_view data) const override {
+    const auto found = check_reports.find(std::string(data));
+    return found == check_reports.end() ? std::nullopt : std::optional(found->second);
+  }
   absl::StatusOr<Handle> Ask(core::asking::Query query, Listener listener) override {
     if (!refusal.ok()) return refusal;
     Handle handle = std::make_shared<int>();
@@ -62,6 +71,7 @@ class FakeQueries : public Queries {
   }
 
   std::map<std::string, MemberSummary> summaries;  // by the data of an answer
+  std::map<std::string, std::vector<model::CheckReport>> check_reports;
   absl::Status refusal;
   std::deque<Asked> asked;
   std::deque<Taker> takers;

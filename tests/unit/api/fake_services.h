@@ -59,6 +59,13 @@ class FakeServices : public ServiceDirectory {
     }
     return {keys.begin(), keys.end()};
   }
+  std::vector<model::CheckReport> ReportChecks(const model::CheckQuery&) const override {
+    return {};
+  }
+  absl::Status NoteCheck(const ServiceKey&, const std::string&,
+                         const model::CheckFailure&) override {
+    return absl::OkStatus();
+  }
   size_t CountOwn() const override {
     std::set<ServiceKey> keys;
     for (const auto& [order, holder] : orders) keys.insert(order.key());
