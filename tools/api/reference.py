@@ -32,8 +32,9 @@ class Sources:
 
     @staticmethod
     def read() -> "Sources":
-        # The other headers derive structs from those of schema.h.
-        headers = sorted(TOP.glob("src/api/schema/*.h"), key=lambda h: (h.name != "schema.h", h))
+        # The other headers derive structs from those of schema.h and services.h.
+        headers = sorted(TOP.glob("src/api/schema/*.h"),
+                         key=lambda h: (h.name not in ("schema.h", "services.h"), h))
         meanings = [TOP / "tools/api/meanings.toml", TOP / "tools/api/fields.toml"]
         return Sources((TOP / "src/api/requests/routes.cc").read_text(),
                        "".join(map(Path.read_text, headers)),

@@ -103,6 +103,7 @@ struct Context : std::enable_shared_from_this<Context> {
   LeaveProgress leave;
   EventCounts event_counts;
   size_t checks_running = 0;
+  size_t check_queries = 0;                    // of GET /v1/services/{name}/why
   size_t presence_calls = 0;                   // requests that wait for the datastore
   TimePoint changed = backend.info().started;  // last change of the member table
   bool stopping = false;

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/offer/cluster_problems.h"
 #include "src/api/offer/near.h"
 #include "src/api/offer/zones.h"
 #include "src/api/schema/services.h"
@@ -170,6 +171,12 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   for (const LostZone& lost : FindLostZones(backend, status)) {
     if (!answer.lost_zones) answer.lost_zones = std::vector<LostZoneAnswer>();
     answer.lost_zones->push_back(LostZoneShape(lost));
+  }
+  for (const auto& problem :
+       {DescribeFailedMembers(backend, status), DescribeBrokenServices(backend)}) {
+    if (!problem) continue;
+    if (!answer.cluster_problems) answer.cluster_problems = std::vector<FaultAnswer>();
+    answer.cluster_problems->push_back(*problem);
   }
   for (size_t i = 1; i < status.rejected.size(); ++i) {
     answer.rejected.emplace_back(wire::RejectName(static_cast<wire::Reject>(i)),

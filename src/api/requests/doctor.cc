@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "src/api/access/certificate.h"
 #include "src/api/http/api_limits.h"
+#include "src/api/offer/cluster_problems.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/zones.h"
 #include "src/api/requests/limit_use.h"
@@ -143,6 +144,12 @@ CheckAnswer CheckJoin(const Patient& subject) {
                                ? "this agent sees 1 other live member"
                                : absl::StrCat("this agent sees ", others, " other live members");
   return Ok(absl::StrCat(seen, has_note ? "; note: " + remark : ""));
+}
+
+// A problem of other hosts does not change the exit code of `muster doctor`.
+std::optional<CheckAnswer> Mention(const std::optional<FaultAnswer>& problem) {
+  if (!problem) return std::nullopt;
+  return Ok(absl::StrCat("warning: ", problem->finding, "; try: ", problem->remedy));
 }
 
 // None in a cluster without zones.
@@ -574,13 +581,21 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
   // If the same links fail over both transports, that is one problem with one remedy.
   if (tcp.result == "wrong" && subject.DoTransportsAgree()) tcp.symptom = true;
   const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
-      {"cluster", CheckJoin(subject)},          {"udp", Ranked(Rank::kLinks, udp)},
-      {"tcp", Ranked(Rank::kLinks, tcp)},       {"address", CheckAddress(subject)},
-      {"clock", CheckClock(subject)},           {"descriptors", CheckDescriptors(subject)},
-      {"neighbours", CheckNeighbours(subject)}, {"disk", CheckDisk(subject)},
-      {"datastore", CheckDatastore(subject)},   {"versions", CheckVersions(subject)},
-      {"encryption", CheckEncryption(subject)}, {"certificate", CheckCertificate(subject)},
+      {"cluster", CheckJoin(subject)},
+      {"udp", Ranked(Rank::kLinks, udp)},
+      {"tcp", Ranked(Rank::kLinks, tcp)},
+      {"address", CheckAddress(subject)},
+      {"clock", CheckClock(subject)},
+      {"descriptors", CheckDescriptors(subject)},
+      {"neighbours", CheckNeighbours(subject)},
+      {"disk", CheckDisk(subject)},
+      {"datastore", CheckDatastore(subject)},
+      {"versions", CheckVersions(subject)},
+      {"encryption", CheckEncryption(subject)},
+      {"certificate", CheckCertificate(subject)},
       {"zones", CheckZones(subject)},
+      {kOtherMembersCheck, Mention(DescribeFailedMembers(backend, status))},
+      {kAllServicesCheck, Mention(DescribeBrokenServices(backend))},
   };
   DoctorAnswer answer;
   answer.ok = true;

@@ -8,10 +8,12 @@
 #include <functional>
 #include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "src/api/offer/cluster_problems.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/near.h"
 #include "src/api/offer/query_shapes.h"
@@ -99,10 +101,17 @@ void AddAgent(const Backend& backend, const StatusView& status, const Validity& 
       .Add(status.loop_lag.p99 / 1000, {{"percentile", "99"}});
 }
 
-void AddView(const StatusView& status, Families* families) {
+void AddView(const Backend& backend, const StatusView& status, Families* families) {
   families->Gauge("muster_members", "Members by status, including this agent.");
   for (const wire::State state : kShownStates) {
     families->Add(status.count(state), {{"status", wire::StateName(state)}});
+  }
+  families->Gauge("muster_member_failed", "1 for each failed member, but for at most 10 of them.");
+  if (status.count(wire::State::kFailed) > 0) {
+    const FailedMembers failed(backend);
+    for (const std::string& name : std::set(failed.names().begin(), failed.names().end())) {
+      families->Add(uint64_t{1}, {{"member", name}});
+    }
   }
   families->Gauge("muster_agreement_peers",
                   "Peers from which this agent recently received a message.",
@@ -421,7 +430,7 @@ std::string MetricsText(const Backend& backend, const EventCounts& events,
   Families families;
   AddAgent(backend, status, certificate, &families);
   AddConfig(backend.parts().config ? backend.parts().config() : ConfigState(), &families);
-  AddView(status, &families);
+  AddView(backend, status, &families);
   const MemberCounts members = CountMembers(backend, status);
   AddZones(members.zones, &families);
   AddServices(backend, &families);

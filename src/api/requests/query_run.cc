@@ -18,7 +18,7 @@ namespace muster::api {
 static_assert(kWaitMax.micros() <= core::asking::kQueryTimeMax.micros());
 static_assert(kQueryBytesMax <= core::asking::kQueryBytesMax);
 static_assert(UserEvent::kNameBytesMax <= core::asking::kQueryLabelBytesMax);
-static_assert(kUserQueriesMax + kStatusQueriesMax <= core::asking::kQueriesMax);
+static_assert(kUserQueriesMax + kStatusQueriesMax + kCheckQueriesMax <= core::asking::kQueriesMax);
 
 absl::StatusOr<Duration> ParseQueryTimeout(const Context& context, const std::string* text,
                                            const ErrorCode& code) {

@@ -13,6 +13,7 @@
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/service_key.h"
+#include "src/api/schema/service_why.h"
 #include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/base/secret_text.h"
@@ -35,7 +36,9 @@ absl::StatusOr<ServiceKey> ParseSubject(const std::string& subject) {
   if (key.name.empty() || key.port == 0) {
     return Error(errors::kBadParameter,
                  absl::StrCat("'", subject.substr(0, 100),
-                              "' is not a service name and port, such as web:8080"));
+                              "' is not a service name and port, such as web:8080"),
+                 "add the port; a worker without a port can use port 1, as in worker:1, with "
+                 "hold=1 and no check");
   }
   return key;
 }
@@ -361,6 +364,19 @@ Outcome RemoveService(Context& context, Call& call) {
   if (!done.ok()) return MakeError(done);
   if (std::ranges::count(directory.retired(), key.name) > 0) removed.retired = true;
   return call.WhenSaved(Stored::kServices, [reply = MakeReply(removed)] { return reply; });
+}
+
+Outcome ReportOwnCheck(Context& context, Call& call) {
+  ServiceDirectory& directory = *context.backend.services();
+  MUSTER_ASSIGN_OR_RETURN(const ServiceKey key,
+                          FindSubject(directory, call, call.target().Find("address"), false));
+  MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<OwnCheckRequest>(call.request().body));
+  MUSTER_RETURN_IF_ERROR(directory.NoteCheck(key, request.check,
+                                             {.reason = request.reason.value_or(""),
+                                              .cause = request.cause.value_or(""),
+                                              .advice = request.advice.value_or(""),
+                                              .output = request.output.value_or("")}));
+  return AnswerFor(context.backend, directory.FindOrder(key).value_or(Order(key)));
 }
 
 Outcome RetireService(Context& context, Call& call) {

@@ -93,11 +93,13 @@ Outcome ListOwners(Context& context, Call& call);
 Outcome PutService(Context& context, Call& call);
 Outcome RemoveService(Context& context, Call& call);
 Outcome RetireService(Context& context, Call& call);
+Outcome ReportOwnCheck(Context& context, Call& call);
 Outcome SetMaintenance(Context& context, Call& call);
 Outcome SetMaintenanceOfAll(Context& context, Call& call);
 
-// why.cc, doctor.cc, page.cc
+// why.cc, service_why.cc, doctor.cc, page.cc
 Outcome ExplainMember(Context& context, Call& call);
+Outcome ExplainService(Context& context, Call& call);
 Outcome ExamineHost(Context& context, Call& call);
 Outcome ShowPage(Context& context, Call& call);
 

@@ -58,7 +58,7 @@ std::optional<standing::List> ListOf(const Route& route, const RequestTarget& ta
   const auto handler = route.handler;
   const bool is_of_owners = handler == FindOwner || handler == ListOwners;
   if (handler == ListRetained) return standing::List::kValues;
-  if (handler == ListServices || handler == ListPrometheusTargets ||
+  if (handler == ListServices || handler == ListPrometheusTargets || handler == ExplainService ||
       (is_of_owners && target.Find("service") != nullptr)) {
     return standing::List::kServices;
   }

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/api/offer/cluster_problems.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/near.h"
 #include "src/api/offer/parts.h"
@@ -86,11 +87,11 @@ Cause OfFailure(const core::MemberView& member, const std::string& name) {
           "check the load and the network of that host; it returns automatically when its network "
           "recovers"};
     case Reason::kFlapping:
-      return {
-          absl::StrCat(
-              name, " is on probation because it failed again soon after it recovered (flapping)."),
-          "check the load and the network of that host; it returns automatically when its network "
-          "recovers"};
+      return {absl::StrCat(name,
+                           " became unreachable again soon after it had recovered, so it is on "
+                           "probation (flapping)."),
+              "check that the host is up, and then its load and its network; it returns "
+              "automatically once it responds reliably"};
     default:
       return {absl::StrCat(name, " failed because it did not respond to any member."),
               "check that the host is up"};
@@ -177,6 +178,10 @@ Cause CauseOf(const Backend& backend, const core::MemberView& member, const WhyA
   }
   Cause cause = member.has_foreign_listener ? OfForeignListener(member, found.name)
                                             : OfFailure(member, found.name);
+  if (const std::string common = FailedMembers(backend).DescribeCommonCause(member);
+      !common.empty()) {
+    absl::StrAppend(&cause.sentence, " ", common, ".");
+  }
   if (wire::IsUnconfirmed(member.reason)) {
     absl::StrAppend(&cause.sentence,
                     " No other member could confirm this, so the fault may lie with the host that "

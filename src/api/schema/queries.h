@@ -29,6 +29,7 @@ inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;
 // concurrently. A query counts against its limit until the client has read all results.
 inline constexpr size_t kUserQueriesMax = 8;
 inline constexpr size_t kStatusQueriesMax = 2;
+inline constexpr size_t kCheckQueriesMax = 4;
 
 // The possible results of a query for one member.
 inline constexpr char kQueryAnswered[] = "answered";

@@ -306,10 +306,12 @@ struct StatusAnswer {
   IfSet<std::vector<LostZoneAnswer>> lost_zones = {};
   IfSet<std::vector<FindingAnswer>> findings = {};  // unset: the agent is older than 0.10.1
   IfSet<std::string> state = {};                    // unset: the agent is older than 0.12.0
+  IfSet<std::vector<FaultAnswer>> cluster_problems = {};
   MUSTER_JSON_FIELDS(name, id, cluster, version, started, address, api, profile, tolerance_ms,
                      members, view, agreement, health, isolated, probation, ready, notes, warning,
                      join, rejected, loop_lag_ms, traffic, encryption, data_folder, store,
-                     read_socket, fault, remark, dns, zone, lost_zones, findings, state)
+                     read_socket, fault, remark, dns, zone, lost_zones, findings, state,
+                     cluster_problems)
 
   int64_t members_up() const {
     int64_t up = 0;
@@ -597,6 +599,10 @@ struct WhyAnswer : MemberStatus {
   MUSTER_JSON_FIELDS_AFTER(MemberStatus, since, reason, unconfirmed, cause, advice, verdicts,
                            evidence, missing, history_error, lost_zone, not_asked)
 };
+
+// The checks of `muster doctor` that mention problems elsewhere in the cluster. They never fail.
+inline constexpr char kOtherMembersCheck[] = "other members";
+inline constexpr char kAllServicesCheck[] = "all services";
 
 struct CheckAnswer {
   std::string name;
