@@ -8,9 +8,11 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -75,7 +77,8 @@ class ProcessReader {
 
   ProcessTrees Read(bool is_socket_activated) {
     if (depth_ == 0) return {};
-    ProcessTrees trees = ChildrenOf("/proc/self");
+    if (!HasChildrenFile()) ReadParents();
+    ProcessTrees trees = ChildrenOf("/proc/" + ReadProcLink("/proc/self"));
     const bool is_port_open = std::ranges::any_of(
         sockets_, [](const auto& socket) { return socket.second == PortUse::kListening; });
     if (is_port_open && !is_socket_activated &&
@@ -86,8 +89,26 @@ class ProcessReader {
   }
 
  private:
+  // The kernel has this file only with CONFIG_PROC_CHILDREN.
+  static bool HasChildrenFile() { return std::ifstream("/proc/thread-self/children").is_open(); }
+
+  void ReadParents() {
+    by_parent_.emplace();
+    for (const std::string& path : ListProcDirectory("/proc")) {
+      if (!absl::ascii_isdigit(static_cast<unsigned char>(path.back()))) continue;
+      (*by_parent_)["/proc/" + ReadProcStatus(path)["PPid:"]].push_back(path);
+    }
+  }
+
   ProcessTrees ChildrenOf(const std::string& parent) {
     ProcessTrees children;
+    if (by_parent_) {
+      // Each entry is used once, so a reused process id cannot cause a cycle.
+      for (const std::string& child : std::exchange((*by_parent_)[parent], {})) {
+        Add(child, &children);
+      }
+      return children;
+    }
     for (const std::string& thread : ListProcDirectory(parent + "/task")) {
       std::ifstream list(thread + "/children");
       for (std::string child; list >> child;) Add("/proc/" + child, &children);
@@ -97,6 +118,11 @@ class ProcessReader {
 
   void Add(const std::string& path, ProcessTrees* trees) {
     ProcStatus status = ReadProcStatus(path);
+    if (status.empty() && depth_ == 1) {
+      // With hidepid, /proc hides a process that has changed its user or is not dumpable.
+      const std::string id = path.substr(path.rfind('/') + 1);
+      if (getsid(std::atoi(id.c_str())) >= 0) status = {{"Pid:", id}, {"Name:", "hidden process"}};
+    }
     const std::vector<std::string> ids = IdsIn(status);
     if (ids.size() < depth_) return;  // it has just exited
     ProcessTree process{.id = std::atoi(ids[depth_ - 1].c_str()), .name = status["Name:"]};
@@ -145,6 +171,7 @@ class ProcessReader {
   // More than 1 if /proc belongs to an outer PID namespace, as after `unshare --pid`.
   const size_t depth_ = IdsIn(ReadProcStatus("/proc/self")).size();
   std::set<pid_t> unreadable_;
+  std::optional<std::map<std::string, std::vector<std::string>>> by_parent_;  // paths in /proc
 };
 
 }  // namespace

@@ -306,6 +306,7 @@ class Reaper {
     if (commands_.contains(command_)) return;  // a server that has replaced it gets the time limit
     const StopSequence::Processes remaining = stop_->Remaining(trees);
     if (remaining.empty()) {
+      if (trees.empty()) WarnOfInvisibleChildren();
       is_done_ = true;
     } else if (now - waiting_since_ >= timeout_) {
       Kill(remaining, now);
@@ -313,6 +314,14 @@ class Reaper {
       Print(absl::StrCat("waiting up to ", FormatDuration(timeout_), " (--stop-timeout) for ",
                          NameProcesses(remaining), " to exit"));
     }
+  }
+
+  void WarnOfInvisibleChildren() const {
+    siginfo_t exited = {};
+    if (waitid(P_ALL, 0, &exited, WEXITED | WNOHANG | WNOWAIT) != 0 || exited.si_pid != 0) return;
+    Print(
+        "warning: the command has left processes running that /proc does not show, so they cannot "
+        "be stopped; mount /proc without hidepid, or start the server with 'exec'");
   }
 
   void Kill(const StopSequence::Processes& remaining, TimePoint now) {
