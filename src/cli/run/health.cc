@@ -6,14 +6,14 @@
 #include "src/base/secret_text.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/runtime/checks/check_cause.h"
+#include "src/runtime/checks/check_text.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/checks/listeners.h"
 #include "src/runtime/peer_target.h"
 
 namespace muster::cli {
 
-Health::Health(uv_loop_t* loop, const Plan* plan, Output* output,
-               std::function<void(const std::string& problem)> changed)
+Health::Health(uv_loop_t* loop, const Plan* plan, Output* output, Changed changed)
     : loop_(loop), plan_(plan), output_(output), changed_(std::move(changed)) {}
 
 void Health::Watch(const Address& host) {
@@ -24,6 +24,7 @@ void Health::Watch(const Address& host) {
   looked_ms_ = uv_now(loop_);
   check_ = new runtime::ServiceCheck(loop_, plan_->check, where, plan_->every,
                                      [this](const runtime::CheckResult& result) { Take(result); });
+  check_->OnBody([this](const std::string& body) { TakeBody(body); });
 }
 
 void Health::Hurry() {
@@ -44,17 +45,44 @@ void Health::Take(const runtime::CheckResult& result) {
   if (!has_answered_ && !result.is_well()) return TakeEarlyFailure(result);
   // The reason can change while the instance stays down.
   if (result.is_well() == is_well_) {
-    if (!is_well_) changed_(result.reason);
+    if (!is_well_) Report(result);
     return;
   }
   is_well_ = result.is_well();
+  prints_next_body_ = false;
   if (!is_well_) {
     Warn(plan_->service + " is down: " + result.reason, FindCause(result), result);
   } else if (has_answered_ || has_warned_ || is_overdue_) {
     output_->Talk(plan_->service + " is up");
   }
   has_answered_ = true;
-  changed_(result.reason);
+  Report(result);
+}
+
+void Health::TakeBody(const std::string& body) {
+  if (std::exchange(prints_next_body_, false)) {
+    output_->Talk("warning: " + plan_->service +
+                  " responded to its health check with: " + runtime::PlainLine(body));
+  }
+  if (!latest_.reason) return;
+  latest_.output = body;
+  changed_(latest_);
+}
+
+void Health::Report(const runtime::CheckResult& result) {
+  const api::OwnCheckRequest previous =
+      std::exchange(latest_, {.check = runtime::PublicNameOf(plan_->check)});
+  if (!result.is_well()) {
+    const Error cause = FindCause(result);
+    latest_.reason = result.reason;
+    latest_.cause = cause.fact;
+    latest_.advice = cause.remedy;
+    latest_.output = runtime::MaskOutput(plan_->check.parts()[result.part], result.output);
+    // The previous HTTP body stays until the next one arrives.
+    const bool awaits_body = result.kind == runtime::CheckResult::Kind::kHttpStatus;
+    if (awaits_body && previous.reason == result.reason) latest_.output = previous.output;
+  }
+  changed_(latest_);
 }
 
 void Health::TakeEarlyFailure(const runtime::CheckResult& result) {
@@ -64,8 +92,9 @@ void Health::TakeEarlyFailure(const runtime::CheckResult& result) {
     output_->Talk("warning: " + plan_->service + " has not come up within its start period of " +
                   FormatSpan(plan_->start_period) + ": " + TerminalSafe(result.reason) +
                   "\n  try: if the program needs longer, increase --start-period");
+    prints_next_body_ = true;
   }
-  changed_(result.reason);
+  Report(result);
 }
 
 // A program that starts slowly gets a second warning if it then listens on the wrong address.
@@ -117,6 +146,7 @@ void Health::Warn(const std::string& warning, const Error& cause,
   if (!output.empty()) text += "\n  the check printed: " + output;
   if (!cause.remedy.empty()) text += "\n  try: " + TerminalSafe(cause.remedy);
   output_->Talk(text);
+  prints_next_body_ = true;
 }
 
 }  // namespace muster::cli

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "src/api/schema/service_why.h"
 #include "src/base/address.h"
 #include "src/base/error.h"
 #include "src/cli/common/output.h"
@@ -19,11 +20,12 @@ namespace muster::cli {
 // problems and of their end.
 class Health {
  public:
-  // `changed`: it answers for the first time, or fails, or is well again. Before its first answer,
-  // it fails only after its start period. `problem` is empty if it is well. `plan` and `output`
-  // must outlive this object.
-  Health(uv_loop_t* loop, const Plan* plan, Output* output,
-         std::function<void(const std::string& problem)> changed);
+  using Changed = std::function<void(const api::OwnCheckRequest& check)>;
+
+  // `changed` gets the latest result, which has a reason if the check fails. Until the check has
+  // passed once, a failure counts only after the start period. `plan` and `output` must outlive
+  // this object.
+  Health(uv_loop_t* loop, const Plan* plan, Output* output, Changed changed);
   Health(const Health&) = delete;
   Health& operator=(const Health&) = delete;
 
@@ -40,6 +42,8 @@ class Health {
  private:
   void StopCheck();
   void Take(const runtime::CheckResult& result);
+  void TakeBody(const std::string& body);
+  void Report(const runtime::CheckResult& result);
   void TakeEarlyFailure(const runtime::CheckResult& result);
   void WarnOfSilence(const runtime::CheckResult& result);
   Error FindCause(const runtime::CheckResult& result) const;
@@ -48,7 +52,9 @@ class Health {
   uv_loop_t* loop_;
   const Plan* plan_;
   Output* output_;
-  std::function<void(const std::string& problem)> changed_;
+  Changed changed_;
+  api::OwnCheckRequest latest_;
+  bool prints_next_body_ = false;  // the last warning came before the HTTP body
   Address where_;
   const uint64_t began_ms_ = uv_now(loop_);
   uint64_t looked_ms_ = 0;  // when the checks began, or when it last looked for a cause

@@ -111,7 +111,9 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   plan.port = PortOf(options.service);
   if (plan.port == 0) {
     return BadValue("--service", options.service,
-                    "it must consist of a name and the port that the program listens on", kExample);
+                    "it must consist of a name and the port that the program listens on; for a "
+                    "worker without a port, use --service NAME:1 --check none",
+                    kExample);
   }
   plan.tags = filters::ReadServiceTags(options.tags);
   const std::string name = plan.service.substr(0, plan.service.rfind(':'));

@@ -140,6 +140,8 @@ void Registration::HandleHeld() {
   if (std::exchange(has_warned_, false)) output_->Talk(plan_->service + " is registered");
   output_->Detail("the agent at " + url_ + " has registered " + plan_->service);
   AskForCrashReports();
+  told_check_.clear();
+  TellCheck();
   // The status can have changed on the way. Before this answer, a change would have registered the
   // service a second time, without this connection.
   Tell();
@@ -196,6 +198,28 @@ void Registration::Tell() {
        .done = [this](const absl::StatusOr<api::Response>& response) { HandleTold(response); }});
 }
 
+void Registration::DescribeCheck(api::OwnCheckRequest check) {
+  check_ = BodyOf(std::move(check));
+  TellCheck();
+}
+
+// An error is ignored, because agents before 1.1.0 lack this route.
+void Registration::TellCheck() {
+  if (!is_held_ || step_ == Step::kEnded || is_telling_check_ || told_check_ == check_) return;
+  told_check_ = check_;
+  is_telling_check_ = true;
+  const std::string address = plan_->ip.is_set() ? plan_->ip.IpToString() : "";
+  client_->Send({.method = "PUT",
+                 .path = WithQuery(path_ + "/check", {{"address", address}}),
+                 .body = check_,
+                 .timeout = kAnswerFor,
+                 .done = [this](const absl::StatusOr<api::Response>& response) {
+                   is_telling_check_ = false;
+                   if (response.ok()) return TellCheck();
+                   told_check_.clear();  // the next result is sent even if it is the same
+                 }});
+}
+
 void Registration::HandleTold(const absl::StatusOr<api::Response>& response) {
   update_ = 0;
   if (!FailureOfAnswer(response, url_, kAnswerFor)) return Tell();
@@ -218,7 +242,8 @@ bool Registration::IsRefusal(const absl::StatusOr<api::Response>& response) cons
 
 void Registration::Miss(const Failure& failure, bool is_refusal) {
   step_ = Step::kSeeking;
-  problem_ = failure.what;
+  problem_ = failure.Summary();
+  remedy_ = failure.remedy;
   if (is_refusal && can_refuse_) {
     patience_.Stop();
     return hooks_.refused(failure);
@@ -239,7 +264,8 @@ void Registration::StartPatience() {
   patience_.Start(static_cast<uint64_t>(plan_->warn_without_agent_after.millis()), [this] {
     has_warned_ = true;
     output_->Talk("warning: " + plan_->service + " is not registered yet: " +
-                  (problem_.empty() ? "the agent is not responding" : TerminalSafe(problem_)));
+                  (problem_.empty() ? "the agent is not responding" : TerminalSafe(problem_)) +
+                  (remedy_.empty() ? "" : "\n  try: " + TerminalSafe(remedy_)));
   });
 }
 

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "src/api/client/client.h"
+#include "src/api/schema/service_why.h"
 #include "src/api/schema/services.h"
 #include "src/base/address.h"
 #include "src/cli/common/command.h"
@@ -51,6 +52,8 @@ class Registration {
   void Start();
   // Registers the service, or changes its status.
   void Set(State state);
+  // Passes the latest result of the health check to the agent, for `muster why`.
+  void DescribeCheck(api::OwnCheckRequest check);
   // Whether the cluster can know the service, even if the agent is away now.
   bool was_held() const { return was_held_; }
   // Tells why the program has ended, then closes everything. Destroy this object when the loop has
@@ -73,6 +76,7 @@ class Registration {
   void AskForCrashReports();
   void HandleLoss(const absl::StatusOr<api::Response>& response, const SentRequest& sent);
   void Tell();
+  void TellCheck();
   void HandleTold(const absl::StatusOr<api::Response>& response);
   void Miss(const Failure& failure, bool is_refusal);
   bool IsRefusal(const absl::StatusOr<api::Response>& response) const;
@@ -92,14 +96,16 @@ class Registration {
   Step step_ = Step::kSeeking;
   std::optional<State> wanted_;  // unset: the program has not answered yet
   std::optional<State> told_;
+  std::string check_, told_check_;  // request bodies
+  bool is_telling_check_ = false;
   bool is_held_ = false;
   bool was_held_ = false;
   // Until the program has run without the agent, or with it. After that, a refusal is only a reason
   // to try again.
   bool can_refuse_ = true;
-  uint64_t hold_ = 0;    // the request that holds the service
-  uint64_t update_ = 0;  // the request that changes the status; 0: there is none
-  std::string problem_;  // the last one
+  uint64_t hold_ = 0;             // the request that holds the service
+  uint64_t update_ = 0;           // the request that changes the status; 0: there is none
+  std::string problem_, remedy_;  // of the last failed attempt
   bool has_warned_ = false;
   runtime::Timer retry_{loop_};
   runtime::Timer patience_{loop_};  // runs while the agent should have the service, but has not

@@ -104,8 +104,7 @@ Supervisor::Supervisor(uv_loop_t* loop, Plan plan, Output* output, Connect conne
                     {[this](const Result<Address>& host) { HandleTry(host); },
                      [this](const Failure& failure) { HandleRefusal(failure); },
                      [this](const std::string& notice) { HandleNotice(notice); }}),
-      health_(loop, &plan_, output, [this](const std::string& problem) { HandleHealth(problem); }) {
-}
+      health_(loop, &plan_, output, [this](const auto& check) { HandleHealth(check); }) {}
 
 void Supervisor::Start() {
   registration_.Start();
@@ -183,10 +182,11 @@ void Supervisor::HandleNotice(const std::string& notice) {
   if (own_exit_) Drain(StopSignal(SIGTERM));
 }
 
-void Supervisor::HandleHealth(const std::string& problem) {
-  registration_.Set(problem.empty()
-                        ? Registration::State{"up", ""}
-                        : Registration::State{"down", problem, !health_.has_answered()});
+void Supervisor::HandleHealth(const api::OwnCheckRequest& check) {
+  registration_.Set(check.reason
+                        ? Registration::State{"down", *check.reason, !health_.has_answered()}
+                        : Registration::State{"up", ""});
+  registration_.DescribeCheck(check);
 }
 
 void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {

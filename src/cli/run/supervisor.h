@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "src/api/schema/service_why.h"
 #include "src/base/address.h"
 #include "src/base/exit_code.h"
 #include "src/cli/common/command.h"
@@ -40,7 +41,7 @@ class Supervisor {
   void HandleTry(const Result<Address>& host);
   void HandleRefusal(const Failure& failure);
   void HandleNotice(const std::string& notice);
-  void HandleHealth(const std::string& problem);
+  void HandleHealth(const api::OwnCheckRequest& check);
   void HandleSignal(const SignalInbox::Signal& signal);
   void HandleEnd(const ChildProgram::End& end);
   void Launch(const Result<Address>& host);
