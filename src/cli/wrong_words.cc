@@ -173,6 +173,8 @@ constexpr FlagHint kFlagHints[] = {
     {"tag", "use --tag, whose pattern must match the whole value", "query", kSerf},
     {"name", "pass a glob such as 'web*' as the argument, not a regex", "members", kSerf},
     {"member|node|service|tag", "an event goes to all members, so use 'muster query'", "send"},
+    {"node|member|host", "it affects only this host, so run it on that member",
+     "maintenance|deregister"},
     {"name|node|member|service", "pass the name as the argument",
      "member|why|ping|history|services|maintenance|send|query"},
     {"service", "use 'muster services NAME'", "members", kConsul},

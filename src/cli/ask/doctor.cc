@@ -27,6 +27,14 @@ std::vector<api::CheckAnswer> Sorted(std::vector<api::CheckAnswer> checks) {
   return checks;
 }
 
+std::string SummaryOfPassed(const api::DoctorAnswer& answer) {
+  const bool has_others = std::ranges::any_of(answer.checks, [](const api::CheckAnswer& check) {
+    return check.name == api::kOtherMembersCheck || check.name == api::kAllServicesCheck;
+  });
+  return has_others ? "this host passed its checks, but the cluster has problems; see the warnings"
+                    : "no problem found";
+}
+
 std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) {
   Table table = {"CHECK", "RESULT", "FINDING"};
   int64_t wrong = 0;
@@ -58,7 +66,7 @@ std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) 
       }
     }
   }
-  return table.Render(output, wrong == 0 ? "no problem found" : Counted(wrong, "problem")) +
+  return table.Render(output, wrong == 0 ? SummaryOfPassed(answer) : Counted(wrong, "problem")) +
          remedies;
 }
 
@@ -84,7 +92,8 @@ const CommandText kDoctorText = {
     R"(The agent and up to five other members probe each other over UDP and TCP. If a check finds a
 problem, the command suggests a fix and exits with code 3. A local service that is down counts as a
 problem, and so does the loss of a zone. The most likely cause is listed first, and problems that
-result from it are marked as symptoms.
+result from it are marked as symptoms. Failed members and the broken services of other hosts are
+warnings, which do not change the exit code.
 
 The probes allow for a round-trip time of up to 1 s. A slower link looks like a blocked port, so
 compare the result with 'muster ping NAME'.

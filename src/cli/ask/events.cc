@@ -303,7 +303,7 @@ while the event is redelivered.
 const CommandText kEventsText = {"events", "", "print member and user events as they happen",
                                  R"(  muster events
   muster events --type member.failed --type member.joined
-  muster events -o jsonl | while read -r event; do ...; done
+  set -o pipefail; muster events -o jsonl | while read -r event; do ...; done
   muster events --since 1h                  first print what happened in the last hour
   muster events --timeout 60s               stop after a minute, with exit code 4
   muster events --type user --name 'cache.*'

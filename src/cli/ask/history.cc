@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "src/api/incidents/incidents.h"
@@ -7,6 +9,8 @@
 #include "src/api/incidents/zone_losses.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/instances.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -35,13 +39,19 @@ std::string Lasted(const Incident& incident, int64_t now_us) {
   return FormatAge(Duration::Micros(now_us - incident.begin_us)) + " so far";
 }
 
+Table::Cell KindOf(const Incident& incident) {
+  if (incident.is_failure) return {"FAILURE", Paint::kBad};
+  return {incident.is_planned ? "planned" : "-", Paint::kFaint};
+}
+
 std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us,
                           const Output& output) {
-  Table table = {"TIME", "LASTED", "NOTICED BY", "WHAT HAPPENED"};
+  Table table = {"TIME", "KIND", "LASTED", "NOTICED BY", "WHAT HAPPENED"};
   for (const Incident& incident : incidents) {
     const std::string time = api::FormatTime(incident.begin_us);
-    const bool is_open = incident.end == Incident::End::kOpen;
+    const bool is_open = incident.end == Incident::End::kOpen && !incident.is_planned;
     table.AddRow({time.substr(0, time.find('.')) + "Z",
+                  KindOf(incident),
                   {Lasted(incident, now_us), is_open ? Paint::kBad : Paint::kNone},
                   incident.by.empty() ? "-" : api::ListNames(incident.by, output.is_wide()),
                   api::Summarize(incident, output.is_wide())});
@@ -49,24 +59,30 @@ std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us
   return table.Render(output);
 }
 
-Result<Answer<std::vector<api::EventAnswer>>> AskForHistory(Context& context,
-                                                            const HistoryOptions& options) {
-  const auto ask = [&](const std::string& name) {
-    return Ask<std::vector<api::EventAnswer>>(
-        context, "GET",
-        WithQuery("/v1/history",
-                  {{"name", name}, {"since", options.since}, {"until", options.until}}));
-  };
+using History = Result<Answer<std::vector<api::EventAnswer>>>;
+
+History AskForEvents(Context& context, const HistoryOptions& options) {
+  return Ask<std::vector<api::EventAnswer>>(
+      context, "GET",
+      WithQuery("/v1/history",
+                {{"name", options.name}, {"since", options.since}, {"until", options.until}}));
+}
+
+// Fails if nothing has this name.
+History AskForHistory(Context& context, HistoryOptions options) {
   // The history also knows names that the list of members has lost, so it is asked first.
-  auto events = ask(options.name);
+  History events = AskForEvents(context, options);
   if (!events.ok() || !events->empty() || options.name.empty()) return events;
   const Result<MemberWord> word = ResolveMember(context, options.name, "muster history ");
   if (!word.ok()) return word.failure();
-  if (word->name != options.name) return ask(word->name);
-  // The name may be wrong.
+  if (std::exchange(options.name, word->name) != word->name) return AskForEvents(context, options);
   const auto member = Call(context, "GET", MemberPath(options.name));
-  if (!member.ok()) return member.failure();
-  return events;
+  if (member.ok()) return events;
+  if (member.failure().exit != ExitCode::kNoMatch) return member.failure();
+  // A service may have had no change in this period.
+  const auto instances = AskForInstances(context, {{"name", options.name}});
+  if (instances.ok() && !instances->services.empty()) return events;
+  return WithServiceSuggestion(context, options.name, member.failure());
 }
 
 // Whether a zone was lost also depends on members and times that the user did not ask for.
@@ -79,14 +95,19 @@ Result<ZoneLosses> AskForZoneLosses(Context& context, const HistoryOptions& opti
   if (options.name.empty() && options.until.empty()) {
     return FindZoneLosses(events, members->members, status);
   }
-  const auto all = AskForHistory(context, {"", options.since, ""});
+  const auto all = AskForEvents(context, {});
   if (!all.ok()) return all.failure();
   return FindZoneLosses(*all, members->members, status);
 }
 
 Outcome RunHistory(Context& context, const HistoryOptions& options) {
   Output& output = context.output;
-  const auto events = AskForHistory(context, options);
+  // An incident of the period can have begun much earlier. The agent explains an invalid time.
+  const std::optional<int64_t> since_us =
+      model::ParseTimeOrAge(options.since, context.clock.UnixMicros());
+  const bool needs_all = output.is_table() && since_us;
+  const auto events =
+      AskForHistory(context, {options.name, needs_all ? "" : options.since, options.until});
   if (!events.ok()) return events.failure();
   if (output.format() == Format::kJson) {
     output.DataLine(events->body);
@@ -113,7 +134,10 @@ Outcome RunHistory(Context& context, const HistoryOptions& options) {
   for (const auto& [state, count] : status->members) size += static_cast<size_t>(count);
   const Result<ZoneLosses> zones = AskForZoneLosses(context, options, *events, *status);
   if (!zones.ok()) return zones.failure();
-  const std::vector<Incident> incidents = FindIncidents(*events, size, *zones);
+  std::vector<Incident> incidents = FindIncidents(*events, size, *zones);
+  if (since_us) {
+    std::erase_if(incidents, [&](const Incident& each) { return !each.LastsUntil(*since_us); });
+  }
   output.Data(RenderHistory(incidents, context.clock.UnixMicros(), output));
   if (incidents.empty()) output.Talk("no incidents in this period");
   return ExitCode::kOk;
@@ -127,8 +151,10 @@ const CommandText kHistoryText = {
   muster history web                        only this service
   muster history --since 2026-12-22T18:00:00Z --until 2026-12-22T19:00:00Z -o json
 )",
-    R"(Each line is one incident. Members or service instances that failed together share a line.
+    R"(Each line is one incident. Members that failed together share a line, and so do the instances
+of a service. A deployment is one line for each instance, and a crash loop is one line.
   TIME         when the first sign of the incident appeared, in UTC
+  KIND         FAILURE, or planned for deployments, stops, maintenance and planned downtime
   LASTED       how long it took until all of them had recovered
   NOTICED BY   the member whose report led to the status change
 
@@ -151,7 +177,8 @@ CommandDef HistoryCommand() {
   return {kHistoryText,
           values,
           {{"NAME", "", "", &values->name},
-           {"--since", "TIME", "only incidents since this time: 1h, or 2026-12-22T18:00:00Z",
+           {"--since", "TIME",
+            "only incidents that lasted until this time or longer: 1h, or 2026-12-22T18:00:00Z",
             &values->since},
            {"--until", "TIME", "only incidents until this time", &values->until}},
           RunHistory};

@@ -47,7 +47,7 @@ void PrintJoined(Output& output, const Answer<api::JoinAnswer>& answer) {
       table.AddRow(
           {result.address,
            {result.ok ? "joined" : "failed", result.ok ? Paint::kGood : Paint::kBad},
-           result.problem && answer.results.size() == 1 ? result.problem->message : result.error});
+           answer.results.size() == 1 ? "" : std::string(result.error)});  // the error has it
     }
     output.Data(table.Render(output));
   });

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/instances.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/event_text.h"
 
@@ -15,8 +16,9 @@ constexpr char kChangesPath[] =
     "member.failed,member.leaving,member.left,member.returned,member.updated,member.restarted&"
     "name=";
 
-std::string RenderMember(const Member& member, const std::vector<api::EventAnswer>& changes,
-                         int64_t now_us, const Output& output) {
+std::string RenderMember(const Member& member, const std::vector<api::ServiceAnswer>& services,
+                         const std::vector<api::EventAnswer>& changes, int64_t now_us,
+                         const Output& output) {
   Table table;
   table.AddField("Name", member.name + (member.self ? "  (this agent)" : ""));
   table.AddField("Status", FormatStatus(member), PaintOfStatus(member.status));
@@ -32,7 +34,12 @@ std::string RenderMember(const Member& member, const std::vector<api::EventAnswe
   table.AddField("Id", member.id);
   table.AddField("Version", FormatVersion(member));
   table.AddField("Tags", member.tags.empty() ? "-" : FormatTags(member.tags));
-  const char* title = "Changes";
+  const char* title = "Services";
+  for (const api::ServiceAnswer& instance : services) {
+    table.AddField(std::exchange(title, ""), DescribeInstance(instance),
+                   NeedsAttention(instance) ? Paint::kBad : Paint::kNone);
+  }
+  title = "Changes";
   for (const api::EventAnswer& change : changes) {
     table.AddField(std::exchange(title, ""), change.time + "  " + DetailOfEvent(change, ""));
   }
@@ -51,7 +58,12 @@ Outcome RunMember(Context& context, const std::string& text) {
   const auto changes = Ask<std::vector<api::EventAnswer>>(
       context, "GET", kChangesPath + api::Client::EscapePath(member->name));
   if (!changes.ok()) return changes.failure();
-  context.output.Data(RenderMember(*member, *changes, context.clock.UnixMicros(), context.output));
+  // The agent cannot select the services of a member that a later one has replaced.
+  const auto own = AskForInstances(context, {{"member", member->id}});
+  if (!own.ok() && own.failure().exit != ExitCode::kNoMatch) return own.failure();
+  context.output.Data(RenderMember(*member,
+                                   own.ok() ? own->services : std::vector<api::ServiceAnswer>(),
+                                   *changes, context.clock.UnixMicros(), context.output));
   return ExitCode::kOk;
 }
 

@@ -15,13 +15,17 @@
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 namespace {
 
-Failure WithServiceRemedy(Failure failure) {
-  if (failure.Is(errors::kNoSuchService)) failure.remedy = "'muster services' lists the services";
+Failure WithServiceRemedy(Context& context, const std::string& service, Failure failure) {
+  if (failure.Is(errors::kNoSuchService)) {
+    failure.remedy = "'muster services' lists the services";
+    return WithServiceSuggestion(context, service, failure);
+  }
   if (failure.Is(errors::kAmbiguousService)) failure.remedy = "name one of them with --address IP";
   return failure;
 }
@@ -38,10 +42,6 @@ struct DeregisterOptions {
   bool retire = false;
 };
 
-std::string ServicePath(const std::string& service) {
-  return std::string(kServicesPath) + "/" + api::Client::EscapePath(service);
-}
-
 std::string RetiredLine(const std::string& name) {
   return TerminalSafe(name) + " is retired, so its absence raises no alert";
 }
@@ -53,7 +53,7 @@ Outcome RetireService(Context& context, const DeregisterOptions& options) {
         context, "DELETE", WithQuery(ServicePath(options.service), {{"address", options.address}}));
     // An instance that has ended is listed for only ten minutes.
     if (!removed.ok() && !removed.failure().Is(errors::kNoSuchService)) {
-      return WithServiceRemedy(removed.failure());
+      return WithServiceRemedy(context, options.service, removed.failure());
     }
     if (removed.ok()) context.output.Talk(TerminalSafe(options.service) + " removed");
   }
@@ -70,7 +70,7 @@ Outcome RunDeregister(Context& context, const DeregisterOptions& options) {
   const std::string path = ServicePath(service);
   const auto answer =
       Ask<api::ServiceAnswer>(context, "DELETE", WithQuery(path, {{"address", options.address}}));
-  if (!answer.ok()) return WithServiceRemedy(answer.failure());
+  if (!answer.ok()) return WithServiceRemedy(context, options.service, answer.failure());
   PrintAnswer(context.output, answer->body, answer->service,
               [&] { context.output.DataLine(TerminalSafe(service) + " removed"); });
   if (answer->retired) context.output.Talk(RetiredLine(answer->service));
@@ -112,11 +112,6 @@ std::optional<Failure> CheckMaintenance(const MaintenanceOptions& options) {
                  "omit --reason"};
 }
 
-std::string NameAndPort(const api::ServiceAnswer& service) {
-  const size_t colon = std::min(service.address.rfind(':'), service.address.size());
-  return service.service + service.address.substr(colon);
-}
-
 // Most balancers prefer a draining instance to an empty list. Empty: others take over from it.
 std::string WarningOfLastInstance(const api::ServiceAnswer& drained,
                                   const std::vector<api::ServiceAnswer>& others) {
@@ -145,7 +140,7 @@ void WarnIfLastInstance(Context& context, const api::ServiceAnswer& drained) {
   std::string warning;
   if (!up.ok()) {
     warning = absl::StrCat("warning: cannot tell whether another instance of ", drained.service,
-                           " is up: ", up.failure().what);
+                           " is up: ", up.failure().Summary());
   } else if (up->kept && !up->kept->empty()) {
     const api::ServiceAnswer& kept = up->kept->front();
     warning = absl::StrCat("warning: requests for ", drained.service, " can now go to ",
@@ -187,7 +182,7 @@ Outcome RunMaintenance(Context& context, const MaintenanceOptions& options) {
       WithQuery(ServicePath(options.service) + "/maintenance", {{"address", options.address}});
   const auto answer = SendMaintenance<api::ServiceAnswer>(context, options, path);
   if (!answer.ok()) {
-    Failure failure = WithServiceRemedy(answer.failure());
+    Failure failure = WithServiceRemedy(context, options.service, answer.failure());
     const bool has_port = options.service.find(':') != std::string::npos;
     if (failure.Is(errors::kAmbiguousService) && !has_port) {
       failure.exit = ExitCode::kUsage;

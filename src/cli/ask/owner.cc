@@ -7,6 +7,7 @@
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/near_options.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -67,10 +68,12 @@ Outcome RunOwner(Context& context, const OwnerOptions& options) {
                                               : Ask<api::OwnerAnswer>(context, "GET", path);
   if (!owner.ok()) return owner.failure();
   if (!owner->member) {
-    return Failure{errors::kNotAsExpected, "there is no owner for '" + options.key + "'",
-                   options.service.empty() ? "no member matches"
-                                           : "no instance of '" + options.service + "' is up",
-                   options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
+    return WithServiceSuggestion(
+        context, options.service,
+        {errors::kNotAsExpected, "there is no owner for '" + options.key + "'",
+         options.service.empty() ? "no member matches"
+                                 : "no instance of '" + options.service + "' is up",
+         options.service.empty() ? "see 'muster members'" : "see 'muster services'"});
   }
   if (output.addresses()) {
     output.DataLine(TerminalSafe(owner->address.empty() ? owner->member->address : owner->address));
@@ -86,7 +89,7 @@ Outcome RunOwner(Context& context, const OwnerOptions& options) {
 const CommandText kOwnerText = {
     "owner", "KEY", "select one member as the owner of a job or shard key",
     R"shell(  muster owner nightly-backup
-  [ "$(muster owner nightly-backup --settled 5s)" = "$(hostname)" ] && ./backup
+  owner=$(muster owner nightly-backup --settled 5s --timeout 10m) || exit    in a script
   muster owner user:7 --service cache -o address    the 'cache' instance for this user
   muster owner compaction --tag role=db
   muster owner cache-warmer --near                  one owner in each zone

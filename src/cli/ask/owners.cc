@@ -11,6 +11,7 @@
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/output.h"
+#include "src/cli/common/service_names.h"
 
 namespace muster::cli {
 namespace {
@@ -32,9 +33,11 @@ Outcome RunOwners(Context& context, const OwnersOptions& options) {
                 {{"count", absl::StrCat(count)}, {"service", options.service}}, options.tags));
   if (!answer.ok()) return answer.failure();
   if (answer->owners.empty()) {
-    return Failure{errors::kNotAsExpected, "there is no owner for '" + options.key + "'",
-                   "no matching member or service instance is up",
-                   options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
+    return WithServiceSuggestion(
+        context, options.service,
+        {errors::kNotAsExpected, "there is no owner for '" + options.key + "'",
+         "no matching member or service instance is up",
+         options.service.empty() ? "see 'muster members'" : "see 'muster services'"});
   }
   const auto word_of = [&](const api::KeyOwner& owner) {
     return output.addresses() ? owner.address : owner.member.name;

@@ -86,7 +86,7 @@ const CommandText kRetainedText = {
     "retained", "[NAME-GLOB]", "list the retained events",
     R"(  muster retained
   muster retained 'config*' -o json
-  muster retained config --key main --raw > config.json
+  muster retained config --key main --raw > config.new && mv config.new config.json
 )",
     R"(For each event key, the list shows the latest event that was sent with
 'muster send --retain'. All members store these events on disk.

@@ -14,16 +14,16 @@
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
-#include "src/base/older_errors.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/instances.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/filter_warnings.h"
 #include "src/cli/common/near_options.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
 #include "src/model/names.h"
-#include "src/model/phase.h"
 
 namespace muster::cli {
 namespace {
@@ -77,27 +77,12 @@ std::string SummaryOf(const Services& answer) {
                       ", because too few are up in this host's zone (", zone, ")");
 }
 
-// Only `muster run` and a process that holds its registration can reveal a crash.
-std::string CrashesOf(const Service& service) {
-  if (!service.crashes) return "-";
-  if (*service.crashes == 1) return "crashed once";
-  const bool is_capped = *service.crashes >= model::Condition::kCrashesMax;
-  return absl::StrCat(service.crashes_inferred ? "went down " : "crashed ",
-                      Counted(*service.crashes, "time"), is_capped ? " or more" : "");
-}
-
-Paint PaintOfPhase(const std::string& phase) {
-  return phase == "broken" || phase == "lost" ? Paint::kBad : Paint::kNone;
-}
-
 // Removes the instances whose members failed over ten minutes ago, and returns a line about them.
 std::string TakeLost(const Output& output, Services* answer) {
   std::vector<std::string> names;
   for (const Service& each : Sorted(answer->services)) {
     if (!each.delisted) continue;
-    const size_t colon = std::min(each.address.rfind(':'), each.address.size());
-    names.push_back(
-        absl::StrCat(each.service, each.address.substr(colon), " on ", each.member.name));
+    names.push_back(LabelOf(each));
   }
   if (names.empty()) return "";
   std::erase_if(answer->services, [](const Service& each) { return each.delisted.has_value(); });
@@ -119,20 +104,21 @@ Table TableOf(const Context& context, std::span<const Service> rows) {
                  {"PHASE", has(&Service::phase)},
                  "SINCE",
                  {"RECENTLY", has(&Service::crashes)},
-                 {"REASON", wide},
+                 {"REASON", wide || std::ranges::any_of(rows, HasFailed)},
                  {"WEIGHT", wide && has(&Service::weight)},
                  "TAGS"};
   for (const Service& row : rows) {
-    table.AddRow({row.service,
-                  row.member.name,
-                  row.address,
-                  {row.status, PaintOfService(row.status)},
-                  {row.phase.value_or("-"), PaintOfPhase(row.phase.value_or(""))},
-                  FormatSince(row.since, context.clock.UnixMicros()),
-                  {CrashesOf(row), row.crashes ? Paint::kWarning : Paint::kNone},
-                  row.reason.empty() ? "-" : row.reason,
-                  row.weight ? std::to_string(*row.weight) : "-",
-                  FormatTags(row.tags)});
+    table.AddRow(
+        {row.service,
+         row.member.name,
+         row.address,
+         {row.status, PaintOfService(row.status)},
+         {row.phase.value_or("-"), HasFailed(row) ? Paint::kBad : Paint::kNone},
+         FormatSince(row.since, context.clock.UnixMicros()),
+         {row.crashes ? CrashesOf(row) : "-", row.crashes ? Paint::kWarning : Paint::kNone},
+         row.reason.empty() ? "-" : row.reason,
+         row.weight ? std::to_string(*row.weight) : "-",
+         FormatTags(row.tags)});
   }
   return table;
 }
@@ -229,18 +215,14 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
                       {"lost", with_lost ? "1" : ""}},
                      options.tags);
   };
-  // Agents before 1.1.0 reject the request for lost instances.
-  const auto is_rejected = [](const auto& result) {
-    return !result.ok() &&
-           (IsUnknownToAgent(result.failure()) || result.failure().Is(errors::kMemberTooOld));
-  };
   const bool wants_lost = output.is_table() && !options.count;
   if (options.watch) {
-    const bool has_lost = wants_lost && !is_rejected(Call(context, "GET", path_of(true)));
+    const bool has_lost = wants_lost && !IsRejectedAsNew(Call(context, "GET", path_of(true)));
     return WatchServices(context, path_of(has_lost));
   }
   auto services = Ask<Services>(context, "GET", path_of(wants_lost));
-  if (wants_lost && is_rejected(services)) services = Ask<Services>(context, "GET", path_of(false));
+  if (wants_lost && IsRejectedAsNew(services))
+    services = Ask<Services>(context, "GET", path_of(false));
   if (!services.ok()) return services.failure();
   const int64_t count =
       std::ranges::count_if(services->services, [](const Service& each) { return !each.delisted; });
@@ -250,6 +232,10 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
     PrintServices(context, *services);
   }
   if (count == 0) NoteIfVerb(output, "services", options.glob);
+  if (services->services.empty() && wants_lost && options.expect != 0) {
+    const std::string suggestion = SuggestService(context, options.glob);
+    if (!suggestion.empty()) output.Talk(TerminalSafe(suggestion));
+  }
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
   return Failure{errors::kNotAsExpected,
                  absl::StrCat("expected ", Counted(*options.expect, "instance"), ", found ", count),
@@ -262,7 +248,7 @@ const CommandText kServicesText = {
   muster services web -o address            the IP:PORT of each 'web' instance that is up
   muster services web --near                prefer the instances in this host's zone
   muster services web:8080                  only the instances on this port
-  muster services --status down -o wide     what is down, and why
+  muster services --status down             what is down; 'muster why NAME' has the details
   muster services web --status up --expect 3
 )",
     R"(Services are registered by 'muster run', in a config file, or through the API. Each instance
@@ -279,7 +265,8 @@ An instance that is down also has a phase, which says whether you need to act:
   lost       its host has failed
 
 -o name prints each name once. -o address prints only the instances that are up, unless you use
---status. -o wide adds the reason for the status, and the weight if any instance has one.
+--status. -o wide always shows the reason for the status, and adds the weight if any instance has
+one.
 
 --watch runs until you interrupt it, or until --timeout (exit code 4). At each change, it prints the
 complete list again, or only the changed instances with -o jsonl.

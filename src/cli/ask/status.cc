@@ -200,6 +200,10 @@ std::vector<api::FindingAnswer> Causes(const api::StatusAnswer& status, int64_t 
   return causes;
 }
 
+std::vector<api::FaultAnswer> ClusterProblems(const api::StatusAnswer& status) {
+  return status.cluster_problems.value_or(std::vector<api::FaultAnswer>());
+}
+
 std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const Output& output) {
   Table table;
   for (const api::FindingAnswer& cause : Causes(status, now_us)) {
@@ -217,6 +221,9 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   if (status.dns) table.AddField("DNS", FormatDns(*status.dns));
   table.AddField("Members", Tally(status.members, true));
   for (const std::string& lost : LostZoneTexts(status)) table.AddField("Lost", lost, Paint::kBad);
+  for (const api::FaultAnswer& problem : ClusterProblems(status)) {
+    table.AddField("Warning", problem.finding + "; try: " + problem.remedy, Paint::kWarning);
+  }
   table.AddField("View", "version " + std::to_string(status.view.version) + ", digest " +
                              status.view.digest + ", changed " +
                              FormatAgo(status.view.changed, now_us));
@@ -284,6 +291,9 @@ std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
 std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   std::string text;
   for (const std::string& lost : LostZoneTexts(status)) text += "; note: " + TerminalSafe(lost);
+  for (const api::FaultAnswer& problem : ClusterProblems(status)) {
+    text += "; note: " + TerminalSafe(problem.finding);
+  }
   const api::EncryptionAnswer& encryption = status.encryption;
   if (encryption.plain_members > 0 || !encryption.error.empty()) {
     text += "; note: encryption is " + FormatEncryption(encryption);
@@ -361,8 +371,9 @@ const CommandText kStatusText = {"status", "",
   - In the last 15 s, a member has reached the agent, and peers have confirmed its members,
     services and events.
   - No peer has had a different member list for 15 s.
-Some problems are reported but do not fail the check: a lost zone, a failing datastore, members that
-do not encrypt, and hosts that connect with a different encryption key.
+Some problems are reported but do not fail the check: failed members, broken services, a lost zone, a
+failing datastore, members that do not encrypt, and hosts that connect with a different encryption
+key.
 
 --all shows the version, start time, readiness, health, services and traffic of each member,
 followed by the totals. It needs no handler, and has the same timeout as 'muster query'. The exit

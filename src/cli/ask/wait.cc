@@ -10,8 +10,10 @@
 #include "src/base/error_codes.h"
 #include "src/base/ids.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/instances.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/filter_warnings.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
@@ -222,6 +224,36 @@ Outcome WaitFor(Context& context, TimePoint start, const std::string& text, cons
   return ExitCode::kOk;
 }
 
+// Adds to a timeout why the selected instances are not up. `member` is a key for the agent.
+Failure ExplainMissingInstances(Context& context, const Condition& condition,
+                                const WaitOptions& options, const std::string& member,
+                                Failure failure) {
+  constexpr size_t kShown = 3;
+  const auto all = AskForInstances(context, {{"name", condition.name}, {"member", member}},
+                                   options.tags, kAsideTimeout);
+  if (!all.ok()) return failure;
+  std::vector<api::ServiceAnswer> missing = all->services;
+  std::erase_if(missing, [](const auto& each) { return each.status == "up"; });
+  if (missing.empty()) {
+    const std::string suggestion = SuggestService(context, condition.name);
+    failure.fact +=
+        "; " + (!suggestion.empty() ? suggestion
+                                    : "no further matching instance is registered ('muster run' "
+                                      "registers one when it first passes its health check)");
+    return failure;
+  }
+  std::ranges::stable_partition(missing, HasFailed);
+  for (size_t i = 0; i < std::min(missing.size(), kShown); ++i) {
+    failure.fact += "; " + LabelOf(missing[i]) + " is " + StateOf(missing[i]);
+  }
+  if (missing.size() > kShown) {
+    failure.fact += "; " + std::to_string(missing.size() - kShown) + " more are not up";
+  }
+  failure.remedy = (HasFailed(missing[0]) ? "" : "use a longer --timeout, or run: ") +
+                   ("muster why " + NameAndPort(missing[0]));
+  return failure;
+}
+
 Outcome WaitForInstances(Context& context, TimePoint start, const Condition& condition,
                          const WaitOptions& options) {
   const auto member = ResolveMember(context, options.member,
@@ -233,12 +265,17 @@ Outcome WaitForInstances(Context& context, TimePoint start, const Condition& con
   // The agent resolves the name once per request, and a replacement host can take that name.
   const auto longest_wait =
       options.member.empty() ? std::nullopt : std::optional(Duration::Seconds(1));
-  return WaitFor<api::ServicesAnswer>(
+  bool has_too_few = false;
+  Outcome outcome = WaitFor<api::ServicesAnswer>(
       context, start, options.condition, path,
       [&](const api::ServicesAnswer& services) {
+        has_too_few = condition.comparison.starts_with('>') ||
+                      std::ssize(services.services) < condition.count;
         return FindService(condition, options, services);
       },
       longest_wait);
+  if (outcome.ok() || !outcome.failure().Is(errors::kTimedOut) || !has_too_few) return outcome;
+  return ExplainMissingInstances(context, condition, options, member->key, outcome.failure());
 }
 
 // An unknown member can still join. If the condition needs no instance, an unknown member is an

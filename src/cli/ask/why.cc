@@ -3,7 +3,10 @@
 
 #include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/instances.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
@@ -99,9 +102,30 @@ void PrintEvidence(Output& output, const api::WhyAnswer& why) {
               table.Render(output, is_complete ? "" : "Use -o wide to include earlier outages."));
 }
 
-void PrintVerdict(Output& output, const api::WhyAnswer& why) {
+// Lost instances share one line, because the member is their cause.
+void PrintServicesOfMember(Context& context, const api::WhyAnswer& why) {
+  Output& output = context.output;
+  const auto own = AskForInstances(context, {{"member", why.id}});
+  if (!own.ok()) {
+    return output.DataLine("Its services are not known: " + TerminalSafe(own.failure().Summary()));
+  }
+  std::vector<std::string> lost;
+  for (const api::ServiceAnswer& instance : own->services) {
+    if (instance.phase == "lost") {
+      lost.push_back(NameAndPort(instance));
+    } else if (NeedsAttention(instance)) {
+      output.DataLine(TerminalSafe("Its service " + DescribeInstance(instance) +
+                                   "; try: muster why " + NameAndPort(instance)));
+    }
+  }
+  if (!lost.empty()) output.DataLine(TerminalSafe("Its services are lost: " + Joined(lost)));
+}
+
+void PrintVerdict(Context& context, const api::WhyAnswer& why) {
+  Output& output = context.output;
   output.DataLine(TerminalSafe(why.cause));
   if (!why.advice.empty()) output.DataLine("Try: " + TerminalSafe(why.advice));
+  PrintServicesOfMember(context, why);
   if (!why.verdicts.empty()) output.Data("\n" + Verdicts(why).Render(output));
   if (!why.evidence.empty()) PrintEvidence(output, why);
   for (const api::MemberStatus& accuser : why.missing) {
@@ -119,25 +143,61 @@ void PrintVerdict(Output& output, const api::WhyAnswer& why) {
   }
 }
 
+// `not_a_member` is the error for a name that no service has either.
+Outcome ExplainIfService(Context& context, const std::string& name, Failure not_a_member) {
+  Outcome outcome = ExplainService(context, name);
+  if (outcome.ok()) return outcome;
+  if (IsRejectedAsNew(outcome)) {
+    const auto listed = AskForInstances(context, {{"name", name}});
+    return listed.ok() && !listed->services.empty() ? outcome : not_a_member;
+  }
+  if (!outcome.failure().Is(errors::kNoSuchService)) return outcome;
+  if (!not_a_member.Is(errors::kNoSuchMember)) return not_a_member;
+  not_a_member.what = "no member named '" + name.substr(0, 200) + "', and no such service";
+  not_a_member.fact = outcome.failure().remedy;
+  not_a_member.remedy = "'muster members' and 'muster services' list the names";
+  return not_a_member;
+}
+
+void NoteServiceOfSameName(Context& context, const std::string& name) {
+  const auto listed = AskForInstances(context, {{"name", name}}, {}, kAsideTimeout);
+  if (!listed.ok() || listed->services.empty()) return;
+  context.output.Talk(TerminalSafe("note: a service has this name too; to explain it, run: " +
+                                   ("muster why " + NameAndPort(listed->services.front()))));
+}
+
 Outcome RunWhy(Context& context, const std::string& text) {
   const Result<MemberWord> word = ResolveMember(context, text, "muster why ");
   if (!word.ok()) return word.failure();
   const std::string path = MemberPath(word->key) + "/why";
   const auto why = Ask<api::WhyAnswer>(context, "GET", path);
-  if (!why.ok()) return why.failure();
-  PrintAnswer(context.output, why->body, why->name, [&] { PrintVerdict(context.output, *why); });
+  if (!why.ok()) {
+    if (why.failure().exit != ExitCode::kNoMatch) return why.failure();
+    return ExplainIfService(context, text, why.failure());
+  }
+  PrintAnswer(context.output, why->body, why->name, [&] {
+    PrintVerdict(context, *why);
+    if (text == why->name) NoteServiceOfSameName(context, text);
+  });
   return ExitCode::kOk;
 }
 
 const CommandText kWhyText = {
-    "why", "NAME", "explain why a member failed, and who could not reach it",
-    R"(  muster why db-2
+    "why", "NAME", "explain why a member failed, or why a service is down",
+    R"(  muster why db-2              a member
+  muster why shop              a service; shop:8080 selects the instances on this port
   muster why db-2 -o wide      include earlier outages
   muster why db-2 -o json
   muster why 10.0.2.22         the member at this address: IP or IP:PORT
 )",
-    R"(The first line gives the cause. It is followed by the latest status changes, and by the
-probes that each member tried:
+    R"(If a member and a service have the same name, NAME means the member.
+
+For a service, the command shows the phase of each instance, its health check, and its latest
+failure, which it fetches from up to 64 hosts. The output of a failed check is shown only if its host
+sets check-output, and if you have the 'operate' permission.
+
+For a member, the first line gives the cause. It is followed by its broken services, the latest
+status changes, and the probes that each member tried:
   TRIED BY         a member that could not reach the target
   LAST RESPONSE    when the target last responded to that member
   UDP, TCP         the number of failed probes, and their result

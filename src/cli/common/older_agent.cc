@@ -24,6 +24,7 @@ struct VersionedFeature {
 // Returns the features, newest first.
 std::vector<VersionedFeature> VersionedFeatures() {
   std::vector<VersionedFeature> all = {
+      {"/v1/services/", "/why", "why SERVICE", "1.1.0"},
       {"/v1/services/", "/retire", "deregister --retire", "1.1.0"},
       {"/v1/", "negation=", "... --tag KEY!=VALUE or !KEY", "0.14.0"},
       // The default remedy would apply the new cluster name without the --cluster-data choice.
