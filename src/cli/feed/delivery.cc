@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_split.h"
 #include "src/api/client/client.h"
+#include "src/api/incidents/summary.h"
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
@@ -188,9 +190,25 @@ Result<bool> Delivery::Write() {
               (held_ == 1 ? " that is" : " that are") + " down for up to " +
               FormatSpan(FlapFilter::kGoneAfter);
     }
-    context_.output.Talk(TerminalSafe(options_.to) + ": " + line);
+    context_.output.Talk(TerminalSafe(options_.to + ": " + line + TakeListChanges()));
   }
   return changed;
+}
+
+std::string Delivery::TakeListChanges() {
+  std::set<std::string> now;
+  for (const Instance& each : instances_) {
+    if (each.is_draining) continue;
+    now.insert(each.service + ":" + std::to_string(each.address.port()) + " on " + each.member);
+  }
+  const std::optional<std::set<std::string>> before = std::exchange(logged_, std::move(now));
+  if (!before) return "";
+  const auto describe = [](const char* verb, const auto& these, const auto& but_not_those) {
+    std::vector<std::string> names;
+    std::ranges::set_difference(these, but_not_those, std::back_inserter(names));
+    return names.empty() ? "" : verb + api::ListNames(names, false);
+  };
+  return describe("; removed ", *before, *logged_) + describe("; added ", *logged_, *before);
 }
 
 Result<bool> Delivery::UpdateSharedFile() {

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,6 +75,8 @@ class Delivery {
   void SetText(std::string text);
   // These return whether the content was another one.
   Result<bool> Write();
+  // Names the instances that were removed or added since the last call.
+  std::string TakeListChanges();
   Result<bool> UpdateFile();        // looks at the file, and gives it the list unless it has it
   Result<bool> UpdateSharedFile();  // the same, in turn with other feeds
   Result<std::string> HostsContent(const std::string& old) const;
@@ -94,6 +97,7 @@ class Delivery {
   bool has_list_ = false;
   std::string text_;
   std::vector<Instance> instances_;
+  std::optional<std::set<std::string>> logged_;  // the instances of the last logged list
   size_t held_ = 0;
   size_t kept_ = 0;
   bool is_new_ = false;            // the text has not been delivered

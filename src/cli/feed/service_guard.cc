@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/json.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/member/filters/syntax.h"
 
@@ -210,7 +211,7 @@ void ServiceGuard::WarnOfOutage(Group* group) {
     group->problem.emplace(context_.output, group->list.Kept().empty()
                                                 ? "the list is written without it"
                                                 : "the previous list remains in use");
-    group->problem->Note(NoInstanceIsUp(group->name));
+    group->problem->Note(WithServiceSuggestion(context_, group->name, NoInstanceIsUp(group->name)));
   }
 }
 
