@@ -371,8 +371,8 @@ const CommandText kStatusText = {"status", "",
   - In the last 15 s, a member has reached the agent, and peers have confirmed its members,
     services and events.
   - No peer has had a different member list for 15 s.
-Some problems are reported but do not fail the check: failed members, broken services, a lost zone, a
-failing datastore, members that do not encrypt, and hosts that connect with a different encryption
+Some problems are reported but do not fail the check: failed members, broken services, a lost zone,
+a failing datastore, members that do not encrypt, and hosts that connect with a different encryption
 key.
 
 --all shows the version, start time, readiness, health, services and traffic of each member,

@@ -193,8 +193,8 @@ const CommandText kWhyText = {
     R"(If a member and a service have the same name, NAME means the member.
 
 For a service, the command shows the phase of each instance, its health check, and its latest
-failure, which it fetches from up to 64 hosts. The output of a failed check is shown only if its host
-sets check-output, and if you have the 'operate' permission.
+failure, which it fetches from up to 64 hosts. The output of a failed check is shown only if its
+host sets check-output, and if you have the 'operate' permission.
 
 For a member, the first line gives the cause. It is followed by its broken services, the latest
 status changes, and the probes that each member tried:
