@@ -28,6 +28,9 @@ bool IsSame(const std::optional<CheckResult>& a, const std::optional<CheckResult
 }
 
 void Try(std::string_view bytes) {
+  const std::string body = StartOfBody(bytes);
+  MUSTER_CHECK(body.size() <= 1024 && (body.empty() || body.size() < bytes.size()));
+
   HttpAnswer parser;
   const std::optional<CheckResult> result = parser.Add(bytes);
   if (!result) {

@@ -36,5 +36,14 @@ int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUSTER_CHECK(twice && twice->uptime == summary->uptime);
     MUSTER_CHECK(twice->not_ready == summary->not_ready && member::EncodeSummary(*twice) == again);
   }
+  if (const auto query = member::DecodeCheckQuery(text)) {
+    const auto twice = member::DecodeCheckQuery(member::EncodeCheckQuery(*query));
+    MUSTER_CHECK(twice && twice->service == query->service && twice->port == query->port);
+  }
+  if (const auto reports = member::DecodeCheckReports(text, now)) {
+    const std::string again = member::EncodeCheckReports(*reports, now);
+    const auto twice = member::DecodeCheckReports(again, now);
+    MUSTER_CHECK(twice && member::EncodeCheckReports(*twice, now) == again);
+  }
   return 0;
 }
