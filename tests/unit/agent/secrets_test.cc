@@ -23,9 +23,9 @@ TEST(SecretsTest, AFileThatEverybodyCanReadIsNamedWithItsRemedy) {
   }
   for (const mode_t mode : {0644, 0602}) {
     folder.Write("datastore", "redis://:secret@10.0.0.9", mode);
-    EXPECT_EQ(member::WarnOfOpenSecret(path).Line(),
-              "every user of this host can read or change the secret in " + path +
-                  "; run: chmod o= " + path);
+    EXPECT_EQ(
+        member::WarnOfOpenSecret(path).Line(),
+        "every user of this host can read or change the secret in " + path + "; chmod o= " + path);
   }
   EXPECT_EQ(member::WarnOfOpenSecret(folder / "none").Line(), "");
 }

@@ -73,6 +73,8 @@ const std::map<std::string, Right> kNeeded = {
     {"DELETE /v1/services/{name}", Right::kUse},
     {"PUT /v1/services/{name}/maintenance", Right::kUse},
     {"DELETE /v1/services/{name}/maintenance", Right::kUse},
+    {"GET /v1/services/{name}/why", Right::kRead},
+    {"PUT /v1/services/{name}/check", Right::kUse},
     {"POST /v1/services/{name}/retire", Right::kOperate},
     {"PUT /v1/maintenance", Right::kOperate},
     {"DELETE /v1/maintenance", Right::kOperate},

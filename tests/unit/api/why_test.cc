@@ -186,7 +186,7 @@ TEST_F(WhyRequests, EachReasonHasItsSentence) {
       {Reason::kProcessFrozen, "is frozen"},
       {Reason::kHostUnreachable, "its agent is unreachable"},
       {Reason::kLossy, "loses 40 %"},
-      {Reason::kFlapping, "failed again soon"},
+      {Reason::kFlapping, "unreachable again soon"},
       {Reason::kNoAnswer, "did not respond to any member"},
       {wire::Unconfirmed(Reason::kProcessGone), "No other member could confirm this"},
   };

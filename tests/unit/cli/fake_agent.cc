@@ -37,6 +37,10 @@ Reply FakeAgent::Next(std::string_view method, std::string_view path) {
 
 absl::StatusOr<api::Response> FakeAgent::Call(std::string_view method, std::string_view path,
                                               std::string_view body, Duration timeout) {
+  // Any command may ask for a suggestion. Without a script, there is none.
+  if (path.ends_with("/why?local=1") && !script_.contains("GET " + std::string(path))) {
+    return api::Response{200, "{}", ""};
+  }
   requests_.push_back(std::string(method) + " " + std::string(path) +
                       (body.empty() ? "" : " " + std::string(body)));
   last_timeout_ = timeout;

@@ -21,8 +21,9 @@ class HistoryTest : public CommandTest {
 
 TEST_F(HistoryTest, ALineForEachIncident) {
   EXPECT_EQ(OutputOf("history"),
-            "TIME                  LASTED  NOTICED BY  WHAT HAPPENED\n"
-            "2026-11-20T11:58:00Z  41s     n3          web-\\x1b2 failed: connections are refused: "
+            "TIME                  KIND     LASTED  NOTICED BY  WHAT HAPPENED\n"
+            "2026-11-20T11:58:00Z  FAILURE  41s     n3          web-\\x1b2 failed: connections are "
+            "refused: "
             "its agent is not running, or a firewall rejects them\n");
   EXPECT_EQ(Run("history --no-headers"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with("2026-11-20T11:58:00Z"));
@@ -34,8 +35,16 @@ TEST_F(HistoryTest, SeveralMembersGetAPluralVerb) {
            R"({"name":")" +
            name + R"(","id":")" + name + R"("},"from":"alive","to":"away"})";
   };
-  agent_.On("GET /v1/history?since=1h", "[" + away("a") + "," + away("b") + "]\n");
-  EXPECT_TRUE(HasPart(OutputOf("history --since 1h"), "a, b were away"));
+  agent_.On("GET /v1/history?until=1s", "[" + away("a") + "," + away("b") + "]\n");
+  EXPECT_TRUE(HasPart(OutputOf("history --until 1s"), "a, b were away"));
+  EXPECT_TRUE(HasPart(out_, "  planned  "));
+  // They are still away.
+  EXPECT_TRUE(HasPart(OutputOf("history --since 5s --until 1s"), "a, b were away"));
+}
+
+TEST_F(HistoryTest, SinceKeepsTheIncidentsThatLastedUntilThen) {
+  EXPECT_TRUE(HasPart(OutputOf("history --since 90s"), "failed"));
+  EXPECT_EQ(OutputOf("history --since 1m"), "");
 }
 
 TEST_F(HistoryTest, JsonHasEachChange) {
@@ -47,7 +56,9 @@ TEST_F(HistoryTest, JsonHasEachChange) {
 
 TEST_F(HistoryTest, OptionsAreAskedFor) {
   agent_.On("GET /v1/history?name=db-2&since=1h&until=5m", "[]\n");
+  agent_.On("GET /v1/history?name=db-2&until=5m", "[]\n");
   agent_.On("GET /v1/members/db-2", "{}");
+  EXPECT_EQ(OutputOf("history db-2 --since 1h --until 5m -o json"), "[]\n");
   EXPECT_EQ(OutputOf("history db-2 --since 1h --until 5m"), "");
   EXPECT_EQ(err_, "no incidents in this period\n");
 }
@@ -55,6 +66,7 @@ TEST_F(HistoryTest, OptionsAreAskedFor) {
 TEST_F(HistoryTest, AnUnknownNameIsExitCodeThree) {
   agent_.On("GET /v1/history?name=web-9", "[]\n");
   agent_.On("GET /v1/members/web-9", Refusal(404, "no member named 'web-9'"));
+  agent_.On("GET /v1/services?name=web-9&lost=1", R"({"services":[]})");
   EXPECT_EQ(Run("history web-9"), ExitCode::kNoMatch);
   EXPECT_TRUE(HasPart(err_, "'web-9'"));
 }

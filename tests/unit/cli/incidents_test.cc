@@ -66,6 +66,86 @@ class Incidents : public testing::Test {
   std::vector<api::EventAnswer> events_;
 };
 
+class DeploymentIncidents : public Incidents {
+ protected:
+  static constexpr char kStopped[] = "the application stopped with exit code 0";
+
+  void Change(int second, int port, const char* version, const char* to, const char* from) {
+    ServiceAt(second, to, from, "n1", std::string(to) == "down" ? kStopped : "");
+    events_.back().service->address = "10.0.0.1:" + std::to_string(port);
+    events_.back().service->tags = {{"v", version}};
+  }
+  void Stop(int second, int port, const char* version) {
+    Change(second, port, version, "draining", "up");
+    Change(second + 1, port, version, "down", "draining");
+  }
+};
+
+TEST_F(DeploymentIncidents, ARestartIsOnePlannedIncidentWithItsDurationAndTags) {
+  Stop(10, 80, "1");
+  EXPECT_EQ(Found(), "11: web:80 on n1 stopped (the application stopped with exit code 0)\n");
+  Change(23, 80, "2", "up", "down");
+  EXPECT_EQ(Found(), "10+13: web:80 on n1 restarted in 13s (v=1 to v=2)\n");
+  EXPECT_TRUE(FindIncidents(events_, 3)[0].is_planned);
+  EXPECT_FALSE(FindIncidents(events_, 3)[0].is_failure);
+}
+
+TEST_F(DeploymentIncidents, EachInstanceOfARollingRestartHasItsOwnIncident) {
+  Change(0, 80, "1", "up", "");
+  Change(0, 81, "1", "up", "");
+  Stop(10, 80, "1");
+  Change(12, 80, "2", "up", "down");
+  Stop(13, 81, "1");
+  Change(15, 81, "2", "up", "down");
+  EXPECT_EQ(Found(),
+            "10+2: web:80 on n1 restarted in 2s (v=1 to v=2)\n"
+            "13+2: web:81 on n1 restarted in 2s (v=1 to v=2)\n");
+}
+
+TEST_F(DeploymentIncidents, AReturnIntoMaintenanceAddsNoIncident) {
+  Stop(10, 80, "1");
+  Change(15, 80, "1", "draining", "down");
+  Change(20, 80, "1", "up", "draining");
+  EXPECT_EQ(Found(), "10+10: web:80 on n1 restarted in 10s\n");
+}
+
+TEST_F(DeploymentIncidents, ASuccessorOnAnotherPortCanStartBeforeOrAfterTheStop) {
+  Change(0, 80, "1", "up", "");
+  Change(100, 81, "2", "up", "");
+  Stop(104, 80, "1");
+  Stop(200, 81, "2");
+  Change(203, 82, "3", "up", "");
+  EXPECT_EQ(Found(),
+            "100+5: web:80 on n1 was replaced by web:81 in 5s (v=1 to v=2)\n"
+            "200+3: web:81 on n1 was replaced by web:82 in 3s (v=2 to v=3)\n");
+}
+
+TEST_F(DeploymentIncidents, InstancesThatStartedTogetherDoNotReplaceEachOther) {
+  Change(0, 80, "a", "up", "");
+  Change(1, 81, "b", "up", "");
+  Stop(10, 80, "a");
+  EXPECT_EQ(Found(), "11: web:80 on n1 stopped (the application stopped with exit code 0)\n");
+}
+
+TEST_F(DeploymentIncidents, ABrokenReleaseIsAStopAndAFailure) {
+  Stop(10, 80, "1");
+  ServiceAt(12, "down", "down", "n1", "the application failed with exit code 1");
+  Change(30, 80, "1", "up", "down");
+  EXPECT_EQ(Found(),
+            "11: web:80 on n1 stopped (the application stopped with exit code 0)\n"
+            "12+18: web:80 on n1 went down (the application failed with exit code 1)\n");
+}
+
+TEST_F(Incidents, ServicesThatFailTogetherHaveAnIncidentEach) {
+  ServiceAt(0, "down", "up", "n1", "HTTP status 503");
+  ServiceAt(1, "down", "up", "n2", "HTTP status 503");
+  ServiceAt(1, "down", "up", "n1", "HTTP status 503");
+  events_.back().service->name = "shop";
+  EXPECT_EQ(Found(),
+            "0+...: web:80 on n1 web:80 on n2 went down (HTTP status 503)\n"
+            "1+...: shop:80 on n1 went down (HTTP status 503)\n");
+}
+
 TEST_F(Incidents, ACrashLoopIsOneIncidentWithACount) {
   for (int second = 0; second < 120; second += 40) {
     ServiceAt(second, "down", "up", "n1", "connection refused");
@@ -120,8 +200,9 @@ TEST_F(Incidents, MembersThatFallTogetherShareALine) {
       "3+...: e failed (connections are accepted but get no response: its agent is frozen, or the "
       "host is down behind a proxy) by "
       "web-1\n";
-  EXPECT_EQ(Found(),
-            "0+...: a b c d failed together [ b d ]" + unreachable + ") by web-1\n" + frozen);
+  EXPECT_EQ(Found(), "0+...: a b c d failed together [ b d ]" + unreachable +
+                         "; the cause may be a network partition or a shared outage) by web-1\n" +
+                         frozen);
   At(20, "member.returned", "b");
   At(25, "member.returned", "d");
   EXPECT_EQ(Found(6),
@@ -200,7 +281,7 @@ TEST_F(Incidents, AProgramThatIsStoppedOnPurpose) {
   ServiceAt(40, "up", "draining", "a");
   ServiceAt(50, "down", "up", "a", "it was removed");
   EXPECT_EQ(Found(),
-            "5: web:80 on a stopped (exit code 0)\n"
+            "0+20: web:80 on a restarted in 20s\n"
             "30+10: web:80 on a was draining\n"
             "50: web:80 on a stopped (it was removed)\n");
 }
@@ -249,10 +330,11 @@ TEST_F(Incidents, OtherChangesOfMembers) {
   At(5, "member.reaped", "a");
   At(6, "conflict", "d").reason = "several live members are called 'd'";
   const std::string found = Found();
-  for (const char* line : {"1: a left (graceful shutdown)\n",
-                           "2: b was marked as left (removed with 'muster force-leave')\n",
-                           "3: c restarted (", "4: c changed (", "5: a was removed from the list (",
-                           "6: d has a conflict (several live members are called 'd')\n"}) {
+  for (const char* line :
+       {"1: a left (graceful shutdown)\n",
+        "2: b was marked as left (removed with 'muster force-leave')\n",
+        "3: c restarted its agent\n", "4: c changed (", "5: a was removed from the list (",
+        "6: d has a conflict (several live members are called 'd')\n"}) {
     EXPECT_NE(found.find(line), std::string::npos) << line << "\n" << found;
   }
 }

@@ -37,7 +37,7 @@ TEST_F(JoinTest, NoneIsExitCodeOne) {
   agent_.On("POST /v1/join",
             R"({"joined":0,"results":[{"address":"x:1","ok":false,"error":"no such host"}]})");
   EXPECT_EQ(Run("join x:1"), ExitCode::kError);
-  EXPECT_EQ(out_, "x:1  failed  no such host\n");
+  EXPECT_EQ(out_, "x:1  failed\n");
   EXPECT_TRUE(err_.starts_with("error: could not join; addresses tried: 1\n  no such host\n"))
       << err_;
 }

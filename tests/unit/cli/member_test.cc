@@ -16,6 +16,9 @@ TEST_F(MemberTest, ShowsEverything) {
       "member.failed,member.leaving,member.left,member.returned,member.updated,member.restarted&"
       "name=web-2",
       "[" + change + "," + change + "]");
+  agent_.On("GET /v1/services?member=22222222222222222222222222222222&lost=1",
+            R"({"services":[{"service":"db","address":"10.0.1.12:5432","status":"down",)"
+            R"("phase":"broken","reason":"HTTP status 503"}]})");
   EXPECT_EQ(OutputOf("member web-2"),
             "Name         web-2\n"
             "Status       suspect\n"
@@ -27,6 +30,7 @@ TEST_F(MemberTest, ShowsEverything) {
             "Id           22222222222222222222222222222222\n"
             "Version      0.2.0\n"
             "Tags         role=web\n"
+            "Services     db:5432 is broken: HTTP status 503\n"
             "Changes      2026-11-20T11:59:57.000Z  alive -> suspect, by db-1: no \\x1b\n"
             "             2026-11-20T11:59:57.000Z  alive -> suspect, by db-1: no \\x1b\n");
   EXPECT_EQ(OutputOf("member web-2 -o json"), body + "\n");
@@ -71,7 +75,8 @@ TEST_F(MemberByAddressTest, EachFormFindsItsMember) {
 TEST_F(MemberByAddressTest, OtherCommandsTakeItToo) {
   agent_.On("POST /v1/members/six/ping", R"({"answered":true,"rtt_ms":0.4,"tried":[]})");
   EXPECT_EQ(OutputOf("ping fd00::6"), "six responded in 0.4ms\n");
-  agent_.On("GET /v1/members/b/why", R"({"name":"b","cause":"b failed"})");
+  agent_.On("GET /v1/members/b/why", R"({"name":"b","id":"2","cause":"b failed"})");
+  agent_.On("GET /v1/services?member=2&lost=1", R"({"services":[]})");
   EXPECT_EQ(OutputOf("why 10.0.0.2:7947"), "b failed\n");
   agent_.On("GET /v1/services?member=new&lost=1", R"({"services":[]})");
   EXPECT_EQ(OutputOf("services --member 10.0.0.1"), "0 instances\n");

@@ -52,9 +52,12 @@ TEST_F(ServicesTest, ShowsPhasesCrashesAndInstancesThatWereLostLongAgo) {
                          With(kDown, R"("phase":"broken","crashes":2)"),
                          With(ServiceRow("db", "web-9", "down"), R"("delisted":true)")}));
   EXPECT_EQ(OutputOf("services --expect=2"),
-            "SERVICE  MEMBER  ADDRESS        STATUS  PHASE   SINCE  RECENTLY           TAGS\n"
-            "web      web-3   10.0.1.3:8080  down    broken  3s     crashed 2 times    zone=a\n"
-            "web      web-2   10.0.1.2:8080  up      -       3s     went down 4 times  zone=a\n"
+            "SERVICE  MEMBER  ADDRESS        STATUS  PHASE   SINCE  RECENTLY           "
+            "REASON       TAGS\n"
+            "web      web-3   10.0.1.3:8080  down    broken  3s     crashed 2 times    "
+            "exit code 3  zone=a\n"
+            "web      web-2   10.0.1.2:8080  up      -       3s     went down 4 times  "
+            "-            zone=a\n"
             "2 instances: 1 up, 1 down\n"
             "1 more instance lost on failed members: db:8080 on web-9\n");
 }

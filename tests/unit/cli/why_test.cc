@@ -6,6 +6,7 @@ namespace {
 class WhyTest : public CommandTest {
  protected:
   WhyTest() {
+    agent_.On("GET /v1/services", R"({"services":[]})");
     agent_.On(
         "GET /v1/members/db-2/why",
         R"({"name":"db-2","status":"failed","cause":"db-2 failed because its agent does not run.",)"

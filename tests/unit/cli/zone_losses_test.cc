@@ -70,7 +70,7 @@ TEST_F(ZoneHistory, TheLossAndTheReturnAreOneIncident) {
   Return(40, "ams1");
   EXPECT_TRUE(History().ends_with(std::string(kLost) + "; not recovered: ams2\n")) << out_;
   Return(41, "ams2");
-  EXPECT_EQ(History(), "2026-11-20T11:43:20Z  41s  -  " + std::string(kLost) + "\n");
+  EXPECT_EQ(History(), "2026-11-20T11:43:20Z  FAILURE  41s  -  " + std::string(kLost) + "\n");
   EXPECT_TRUE(HasPart(History(" -o wide"), "all 2 members failed (ams1, ams2); its network link"));
 }
 

@@ -54,7 +54,7 @@ TEST_F(KeysTest, AFileThatOthersCanReadOrChangeIsRefused) {
     Write(first_, mode);
     const std::string error = ErrorOf(path_, true);
     EXPECT_TRUE(absl::StrContains(error, "other users can read or change " + path_)) << error;
-    EXPECT_TRUE(absl::StrContains(error, "; run: chmod 600 " + path_)) << error;
+    EXPECT_TRUE(absl::StrContains(error, "; chmod 600 " + path_)) << error;
   }
   for (const mode_t mode : {0600, 0400}) {
     Write(first_, mode);
@@ -79,7 +79,7 @@ TEST_F(KeysTest, OtherOwnersLinksAndFoldersAreRefused) {
   }
   info.st_uid = 8;
   EXPECT_EQ(CheckKeyFile(path_, info, 7).message(),
-            "user 8 owns " + path_ + " and can read the key; run: chown 7 " + path_);
+            "user 8 owns " + path_ + " and can read the key; chown 7 " + path_);
   ASSERT_EQ(unlink(path_.c_str()), 0);
   std::filesystem::create_symlink(folder_.Write("real", first_), path_);
   EXPECT_EQ(ErrorOf(path_), path_ + " is a symbolic link; specify the file itself");

@@ -104,6 +104,9 @@ void SocketAgent::Answer(Connection* connection, const std::string& head, const 
   } else if (head.ends_with("&crash=1")) {
     ++crash_requests;
     answer = Plain(200, "{}");
+  } else if (head.ends_with("/check")) {
+    checks.push_back(body);
+    answer = Plain(404, kRefusal);  // as from an agent before 1.1.0
   } else {
     const std::string put = "PUT " + std::string(kService);
     EXPECT_TRUE(head.starts_with(put)) << head;

@@ -29,7 +29,8 @@ class SocketAgent {
   // connection that holds the service has ended.
   std::vector<std::string> log;
   size_t status_requests = 0;
-  size_t crash_requests = 0;  // those with crash=1, which are not in `log`
+  std::vector<std::string> checks;  // the reports of its health check, which are not in `log`
+  size_t crash_requests = 0;        // those with crash=1, which are not in `log`
 
  private:
   struct Connection;

@@ -164,6 +164,10 @@ TEST_F(SupervisorTest, TheServiceFollowsItsCheck) {
   ASSERT_TRUE(UntilLog(1));
   std::filesystem::remove(folder_ + "/up");
   ASSERT_TRUE(UntilLog(2));
+  ASSERT_TRUE(Until([&] {
+    return !agent_->checks.empty() &&
+           agent_->checks.back().find("exit code 1") != std::string::npos;
+  }));
   Touch("up");
   ASSERT_TRUE(UntilLog(3));
   EXPECT_EQ(agent_->log, (Strings{kUp, Down("the health check failed with exit code 1"),

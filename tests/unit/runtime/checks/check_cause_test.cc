@@ -111,7 +111,7 @@ TEST(CheckCauseTest, OnlyTheAddressOfTheHostIsCalledAdvertised) {
   const Listeners loopback = {AddressList({"127.0.0.1"})};
   EXPECT_TRUE(FindListenerFault(loopback, where, false, AddressOf::kService).ok());
   EXPECT_EQ(ExplainRefusal(loopback, where, false, AddressOf::kService).fact,
-            "no process accepts connections at 172.17.0.2:8080");
+            "no process accepts TCP connections at 172.17.0.2:8080");
   EXPECT_EQ(ExplainRefusal({AddressList({"10.0.1.11"})}, where, true, AddressOf::kService).fact,
             "the service listens on 10.0.1.11:8080, but its registered address is 172.17.0.2");
 }
