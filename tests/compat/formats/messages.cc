@@ -451,6 +451,20 @@ void AddQueries(Messages& messages) {
   const model::MemberSummary summary{Duration::Millis(300), "away", 1, 2, 4, 3,
                                      uint64_t{1} << 40,     6};
   messages["query/summary"] = Sample(summary, member::EncodeSummary, member::DecodeSummary);
+  messages["query/check"] = Sample(model::CheckQuery{"web", 8080, true}, member::EncodeCheckQuery,
+                                   member::DecodeCheckQuery);
+  const std::vector<model::CheckReport> reports = {
+      {{"", 8080, Address::V4(0x0a000007, 0)},
+       model::CheckReport::Checker::kAgent,
+       "http:/health",
+       kThen,
+       {kThen, "HTTP status 503", "cause", "advice", "output"}},
+      {.key = {"", 8081},
+       .checker = model::CheckReport::Checker::kHolder,
+       .withheld = model::CheckReport::Withheld::kNeedsOperate}};
+  messages["query/check_reports"] = Sample(
+      reports, [](const auto& each) { return member::EncodeCheckReports(each, kNow); },
+      [](std::string_view bytes) { return member::DecodeCheckReports(bytes, kNow); });
 }
 
 }  // namespace
