@@ -161,7 +161,8 @@ class ApiExamples : public testing::Test {
       const size_t index = cluster_.Add(
           cluster_.size() == 0 ? std::vector<size_t>() : std::vector<size_t>{0},
           {"--name=" + name, "--tag=role=" + name.substr(0, name.find('-')), "--key-file=" + keys,
-           "--datastore=sqlite:" + cluster_.folder().path() + "/shared.db"});
+           "--datastore=sqlite:" + cluster_.folder().path() + "/shared.db",
+           "--check-output=local"});
       ASSERT_OK(cluster_.StartAgent(index));
     }
     const auto shows = [this](const std::string& name, const std::string& status) {
@@ -227,10 +228,31 @@ class ApiExamples : public testing::Test {
     EXPECT_TRUE(read.ok()) << read.status();
     return seen;
   }
+  // Describes the check of a service while it is held, and saves the explanation of that service.
+  std::string DescribeOwnCheck(const ApiExample& example) {
+    std::string described;
+    absl::StatusOr<api::Client> holder = api::Client::Create(agent().url());
+    if (!holder.ok()) return described;
+    const auto while_held = [&](std::string_view /*line*/) {
+      described = Send(example);
+      explanation_ = Send({"GET", "/v1/services/shop/why", "", ""});
+      return false;
+    };
+    const auto read =
+        holder->Stream("PUT", "/v1/services/shop:8080?hold=1",
+                       R"({"status": "down", "reason": "no db"})", kTestDeadline, while_held);
+    EXPECT_TRUE(read.ok()) << read.status();
+    return described;
+  }
   std::string RealAnswer(const ApiExample& example) {
+    if (example.target == "/v1/services/shop:8080/check") return DescribeOwnCheck(example);
+    if (example.target == "/v1/services/shop/why") return explanation_;
     if (example.target == "/v1/events") return FirstEvent(example.target);
     if (example.target == "/v1/queries?name=version") return AnswerAQuery("{}").first;
     if (example.target == "/v1/queries/7-52/answer") return AnswerAQuery(example.body).second;
+    return Send(example);
+  }
+  std::string Send(const ApiExample& example) {
     std::string body = absl::StrReplaceAll(example.body, {{"10.0.1.1", "127.0.7."}});
     if (body.find("3-118") != std::string::npos) {
       body = absl::StrReplaceAll(body, {{"3-118", IdOfUserEvent()}});
@@ -244,6 +266,7 @@ class ApiExamples : public testing::Test {
   }
 
   Cluster cluster_{"local", kFailOnlyKilled};
+  std::string explanation_;
 };
 
 TEST_F(ApiExamples, TheReferenceHasAllFieldsOfEventsAndErrors) {

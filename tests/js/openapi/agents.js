@@ -13,7 +13,8 @@ export const TOKENS = {
 
 // n1 listens on `url`. Each member has the tag `role`, and the zone that `zones` gives it.
 export async function startAgents(zones) {
-  const cluster = await Cluster.start(0, '--profile=local', '--tag=role=web');
+  const cluster = await Cluster.start(0, '--profile=local', '--tag=role=web',
+    '--check-output=local');
   const secret = async (name, text) => {
     await writeFile(`${cluster.folder}/${name}`, text, { mode: 0o600 });
     return `${cluster.folder}/${name}`;

@@ -113,6 +113,15 @@ test('service routes match the schema', PATIENCE, async () => {
     body: { status: 'down', start_period: '5m' },
   });
   assert.equal((await next(overdue)).phase, 'broken');
+  const failure = { reason: 'no db', cause: 'it is off', advice: 'start it', output: 'timeout' };
+  await api.call('describeOwnCheck',
+    { name: 'slow:80', address: '', body: { check: 'ping', ...failure } });
+  const why = await api.call('explainService', { name: 'slow', local: true });
+  assert.equal(why.instances[0].check, 'ping');
+  assert.equal(why.instances[0].failure.output, failure.output);
+  const forReader = await api.call('explainService', { name: 'slow', token: TOKENS.read });
+  assert.equal(forReader.instances[0].failure.output, undefined);
+  assert.match(forReader.instances[0].failure.output_note, /operate/);
   await overdue.return();
   await until('the disconnect counts as a crash', async () => (
     await api.call('listServices', { name: 'slow', lost: true })).services[0].crashes === 1);
