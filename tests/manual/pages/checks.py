@@ -18,3 +18,5 @@ def the_commands_follow_their_servers(page):
     page.web1.run("systemctl stop postgresql redis-server")
     page.web2.expect("muster services postgresql -o wide", "exit code 2")
     page.web2.expect("muster services redis -o wide", "exit code 1")
+    page.web1.expect("muster why postgresql", "no response")
+    page.web2.expect("muster why postgresql", "it leaves its host only if encryption is on")

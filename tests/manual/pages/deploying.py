@@ -107,6 +107,7 @@ def a_broken_release_stops_the_rollout(page):
     earlier["ids"] = process_ids(page)
     assert earlier["ids"][0] != first and earlier["ids"][1] == second, earlier
     page.web1.expect("muster services web:8082 --member web-2 -o wide", "HTTP status 404")
+    page.web1.expect("muster why web", "does not serve the path of the health check")
     assert set(next_responses(page)) == {"green web-3"}
     install(page, "/srv/green")
 

@@ -29,6 +29,7 @@ def all_see_all(page):
     for host in page.hosts:
         host.expect("muster members --status 'alive!' --expect 3")
         host.expect("muster status", "shop-prod")
+        host.expect("muster config show | grep check-output", "cluster")
 
 
 @after("muster doctor")
@@ -52,3 +53,4 @@ def the_cause_is_named(page):
 def the_history_has_it(page):
     assert ("web-3 failed: connections are accepted but get no response: its agent is frozen"
             in page.output), page.output
+    assert "FAILURE" in page.output, page.output

@@ -30,6 +30,17 @@ def nginx_uses_the_one_that_is_left(page):
     assert page.output.split().count("web-2") == 4, page.output
 
 
+@before("muster why web")
+def the_stop_has_arrived(page):
+    page.web1.expect("muster services web --member web-3", "stopped")
+
+
+@after("muster why web")
+def the_stop_is_explained(page):
+    assert "web: 1 of 2 instances up" in page.output, page.output
+    assert "stopped" in page.output and "web:8080 on web-3" in page.output, page.output
+
+
 @after("systemctl start web")
 def nginx_uses_it_again(page):
     answers_come_from(page, NGINX, "web-2", "web-3")
