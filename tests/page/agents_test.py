@@ -4,6 +4,7 @@ import signal
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 
 from browser import Browser
 from page_test import HEADLINE
@@ -11,6 +12,7 @@ from page_test import INCIDENTS
 from page_test import MEMBERS
 from page_test import STATUSES
 from page_test import TRUST
+from page_test import WHY
 from tests.harness import agents
 from tests.harness import programs
 from tests.harness import timing
@@ -18,6 +20,43 @@ from tests.harness import timing
 
 def address(number):
     return f"127.37.0.{number}"
+
+
+class CheckOutputTest(unittest.TestCase):
+    """One agent, whose check fails with output that only an operator may see."""
+
+    def enter_token(self, browser, token):
+        browser.run("document.querySelector('#operator').focus(); "
+                    f"document.querySelector('#operator').value = '{token}'")
+        browser.press("Enter")
+
+    def test_a_token_reveals_the_output(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-agents-")))
+        reader, operator = "r" * 32, "o" * 32
+        for name, text in (
+                ("tokens", f"read {reader}\noperate {operator}\n"),
+                ("check", "#!/bin/sh\necho '<b>pool exhausted</b>'\nexit 2\n"),
+                ("muster.toml", 'check-output = "local"\n[[service]]\nname = "shop"\nport = 80\n'
+                                f'check = "exec:{folder}/check"\nstart-period = "0s"\n')):
+            (folder / name).touch(0o700 if name == "check" else 0o600)
+            (folder / name).write_text(text, encoding="ascii")
+        host = agents.AgentHost(
+            programs.tested(), "n1", f"{folder}/1",
+            [f"--advertise={address(9)}", f"--http={address(9)}:8500", "--datastore=none",
+             f"--http-tokens={folder}/tokens", f"--config={folder}/muster.toml",
+             "--http-read=host"])
+        self.addCleanup(host.close)
+        host.start()
+        browser = self.enterContext(Browser())
+        browser.open(f"http://{address(9)}:8500/#/services/shop")
+        self.assertTrue(browser.wait("document.querySelector('#why') !== null"))
+        for token, text in ((None, "down: broken.*Not shown: it needs .*enter a token"),
+                            ("wrong", "down: broken.*This token is not valid"),
+                            (reader, "The current token does not have this permission"),
+                            (operator, "Output <b>pool exhausted<.b>(?!.*token)")):
+            if token:
+                self.enter_token(browser, token)
+            self.assertTrue(browser.wait(f"/{text}/.test({WHY})"), browser.run(WHY))
 
 
 class AgentsTest(unittest.TestCase):
@@ -52,7 +91,7 @@ class AgentsTest(unittest.TestCase):
     @timing.test(limit=0.5)
     def test_what_it_says(self):
         self.open(1)
-        self.expect(r"All 7 members are up\.", "All 6 peers .* agree")
+        self.expect(r"All 7 members are up\.", "All 6 peers agree")
         with self.assertRaisesRegex(RuntimeError, "TrustedHTML"):  # the agent sends the policy
             self.browser.run("document.body.innerHTML = 'x'")
         self.browser.run("location.hash = '/members'")

@@ -1,6 +1,7 @@
 """What the page says about made-up clusters."""
 
 import datetime
+import itertools
 import os
 import re
 import time
@@ -35,12 +36,15 @@ PICTURE = "document.querySelector('#picture').innerText"
 MEMBERS = rows("members")
 HOSTS = rows("instances", "Host")
 STATUSES = rows("instances", "Status")
+WHY = "document.querySelector('#why').innerText.replace(/\\s+/g, ' ')"
+TITLE = "document.querySelector('#title').innerText.replace(/\\s+/g, ' ')"
+TIMELINE = "[...document.querySelectorAll('#names button')].map((each) => each.title).join('; ')"
 TONE = "document.body.dataset.tone"
-SIZE_MAX = 90_000  # of all files of the page
+SIZE_MAX = 104_000  # of all files of the page
 
 AT = r"at \d\d:\d\d UTC\."
 SENTENCES = {
-    "well": (r"All 27 members are up\.", r"All 26 peers that it is in contact with agree\."),
+    "well": (r"All 27 members are up\.", r"All 26 peers agree\."),
     "kill": (rf"db-b2 failed {AT} Connections to its agent are refused\. "
              r"26 other members are up\.", ""),
     "frozen": (rf"db-b2 failed {AT} Its port accepts connections, but its agent does not "
@@ -105,6 +109,144 @@ class PageTest(unittest.TestCase):
         find = ("[...document.querySelectorAll('a, button')]"
                 f".find((each) => each.offsetParent && each.textContent === '{text}')")
         self.assertTrue(self.browser.wait(f"{find} && !{find}.click()"), text)
+
+    def inquiries(self):
+        """When the page has requested the diagnosis of a service, in seconds."""
+        page = self.browser.call("Page.getFrameTree")["frameTree"]["frame"]["loaderId"]
+        return [each["timestamp"] for each in self.browser.happened("Network.requestWillBeSent")
+                if each["loaderId"] == page
+                and re.search("/v1/services/.*/why", each["request"]["url"])]
+
+    def drawn(self, state):
+        """The left edge and the width of each of the timeline's boxes, from 0 to 1000."""
+        path = self.shown(f"document.querySelector('path.{state}').getAttribute('d')")
+        return [(float(x), float(width)) for x, width in re.findall(r"M(\S+) \d+h([^v]+)", path)]
+
+    def test_a_service_shows_why_it_is_down_and_groups_equal_answers(self):
+        self.open(stories.checks(), "#/services/shop")
+        since = r":8080 since .{8} UTC 3 min ago"
+        check = "Check http:/health, run by the agent at .{8} UTC"
+        self.expect(WHY, f"Diagnosis as of .{{8}} UTC down: broken HTTP status 503 Instances "
+                         f"n2{since} n3{since} {check} Output database pool exhausted "
+                         f"down: broken HTTP status 503 Instance n4{since} {check} "
+                         "Cause it is busy Output Not shown: it is only in the log "
+                         "Try read its log 1 instance up n1:8080. Check: http:/health, run by the "
+                         "agent 1 instance up n5:8080. It has no health check.")
+        self.assertEqual(self.shown("document.querySelector('section.card:not([hidden])').id"),
+                         "why")
+        self.assertEqual(self.browser.complaints(), [])
+
+    def test_a_healthy_service_has_one_line_and_its_last_failure_is_collapsed(self):
+        self.open(stories.checks(), "#/services/db")
+        self.expect(WHY, "Health checks as of .{8} UTC 5 instances up n1.* and 1 more. "
+                         "Check: http:/health, run by the agent Last failure")
+        self.browser.run("document.querySelector('#why summary').click()")
+        self.expect(WHY, ".*n1:8080 Last failure HTTP status 503 .* Output disk full")
+
+    def test_the_diagnosis_is_loaded_only_for_a_visit_or_a_change_and_not_too_often(self):
+        story = stories.checks()
+        self.open(story, "#/services/shop")
+        self.expect(WHY, ".*pool exhausted.*")
+        for reason in "first", "second":
+            story.change_instance(0, "shop", "n1", "down", reason, phase="broken")
+            self.expect(rows("instances", "Reason"), f"{reason}.*")
+        self.expect(WHY, ".*broken second.*")
+        times = self.inquiries()
+        self.assertGreater(min(b - a for a, b in itertools.pairwise(times)), 4.9)
+        self.click("Host")
+        story.change_instance(0, "db", "n1", "down", "another service", phase="broken")
+        time.sleep(6.5)
+        self.assertEqual(self.inquiries(), times)
+        self.click("Services")
+        self.click("shop")
+        self.expect(WHY, ".*broken second.*")
+        self.assertEqual(len(self.inquiries()), len(times) + 1)
+
+    def test_the_past_has_no_diagnosis(self):
+        story = stories.checks()
+        self.open(story, ago(story, 100) + "#/services/shop")
+        self.expect(STATUSES, "down: broken.*")
+        self.assertTrue(self.shown("document.querySelector('#why').hidden"))
+        self.assertEqual(self.inquiries(), [])
+
+    def test_check_output_is_text(self):
+        self.open(stories.hostile(), f"#/services/{urllib.parse.quote(stories.ATTACK)}")
+        self.expect("document.querySelector('#why pre')?.textContent", re.escape(stories.ATTACK))
+        self.assertEqual(self.shown("document.querySelectorAll('img').length"), 0)
+
+    def test_a_token_is_offered_only_if_the_agent_listens_on_tcp(self):
+        story = stories.checks()
+        story.reports["shop", "n4"]["failure"]["output_note"] = "it needs the 'operate' permission"
+        story.status["api"] = ["unix:/run/muster/agent.sock"]
+        self.open(story, "#/services/shop")
+        self.expect(WHY, ".*Not shown: it needs the 'operate' permission.*no health check.")
+        story.status["api"].append("http://127.0.0.1:7980")
+        self.expect(WHY, ".*enter a token with the operate permission.*")
+
+    def test_a_member_names_its_broken_services(self):
+        self.open(stories.checks(), "#/members/n2")
+        self.expect(TITLE, ".*n2 alive 1 broken service Broken services shop Address.*")
+        self.open(stories.phases(), "#/members/n3")  # its instance is stopped
+        self.expect(TITLE, ".*n3 alive Address.*")
+
+    def test_the_timeline_shows_the_outage_of_a_service_even_after_its_removal(self):
+        story = stories.Story(["n1"], lambda *_: {})
+        story.serve("mail", "n1")
+        story.outage(300, 60, "mail", "n1", "exit code 1")
+        story.services.clear()
+        for view in "overview", "history":
+            self.open(story, f"?span=10m#/{view}")
+            self.expect(TIMELINE, "mail; n1")
+            self.assertEqual([round(width) for _, width in self.drawn("failed")], [100])
+        self.click("mail")
+        self.expect("location.hash", "#/services/mail")
+
+    def test_the_timeline_shows_no_failure_before_its_incident(self):
+        story = stories.Story(["n1"], lambda *_: {})
+        story.serve("shop", "n1", "down")
+        story.incident(300, 60, "shop:8080 on n1 went down", ["n1"], ["shop"])
+        story.change_instance(240, "shop", "n1", "up")
+        self.open(story, "?span=10m")
+        self.assertEqual([round(width) for _, width in self.drawn("failed")], [100])
+
+    def test_a_planned_stop_is_no_failure_in_the_timeline(self):
+        story = stories.Story(["n1"], lambda *_: {})
+        story.serve("shop", "n1")
+        story.deploy(300, 60, "shop", "n1")
+        self.open(story, "?span=10m")
+        self.assertEqual([round(width) for _, width in self.drawn("left")], [100])
+        self.assertEqual(self.drawn("failed") + self.drawn("suspect"), [])
+
+    def test_in_the_timeline_a_lost_instance_ends_with_its_member(self):
+        story = stories.Story(["n1", "n2"], lambda *_: {})
+        story.serve("mail", "n2")
+        story.fail(300, "n2", "host unreachable")
+        story.change_instance(300, "mail", "n2", "down", "the member failed", phase="lost")
+        story.change(240, "n2", "left")
+        story.services.clear()
+        self.open(story, "?span=10m")
+        self.assertEqual([round(width) for _, width in self.drawn("failed")], [100, 100])
+
+    def test_hundreds_of_services_share_rows_in_the_timeline(self):
+        self.open(stories.busy_day())
+        self.expect(TIMELINE, r"app-299; app-298; (app-\d; ){10}30 with planned stops; "
+                              "258 stable services; n1; n2; n3")
+        self.assertEqual([len(self.drawn(each)) for each in ("failed", "suspect")], [1, 1])
+        self.click("30 with planned stops")
+        self.expect(TIMELINE, ".*; app-39; 258 stable services; .*")
+
+    def test_planned_changes_do_not_displace_failures(self):
+        self.open(stories.busy_day())
+        self.expect(rows("incidents", "Kind"), "failure; failure; planned; planned; planned")
+        self.expect(rows("incidents", "Affected"), "app-299; app-298; app-39; app-38; app-37")
+        self.click("History")
+        self.expect(INCIDENTS, "[^;]* planned 20 s app-39:8080 on n2 restarted in 20s: v=1 to .*")
+
+    def test_all_peers_agree_only_if_the_agent_is_in_contact_with_all(self):
+        story = stories.well()
+        story.status["agreement"] = {"peers": 9, "agreeing": 9, "differing": []}
+        self.open(story)
+        self.expect(TRUST, r".* All 9 peers that it is in contact with agree\.")
 
     def test_sentences(self):
         for name, (headline, trust) in SENTENCES.items():

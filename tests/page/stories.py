@@ -2,6 +2,7 @@
 
 import datetime
 import time
+import urllib.parse
 
 TOKEN = "opens-every-story"
 CAUSES = {
@@ -28,6 +29,7 @@ class Story:
         self.services = []
         self.incidents = []
         self.refusal = None
+        self.reports = {}  # by (service, member): what its host reports about the health check
         for number, name in enumerate(names):
             self.members[name] = {
                 "name": name, "id": f"{number + 1:032x}",
@@ -69,11 +71,12 @@ class Story:
             "address": member["address"].replace("7946", "8080"), "since": iso(self.start - 3600),
             **fields})
 
-    def incident(self, ago, lasted, summary, members, services=()):
+    def incident(self, ago, lasted, summary, members, services=(), planned=False):
         """The agent derives these; agents_test.py checks real ones."""
         self.incidents.append({
             "began": iso(self.start - ago), "ended": lasted and iso(self.start - ago + lasted),
-            "ongoing": not lasted, "failure": True, "summary": summary, "members": members,
+            "ongoing": not lasted, "failure": not planned, "summary": summary, "members": members,
+            **({"planned": True} if planned else {}),
             "services": list(services), "by": [] if services else ["web-a1"]})
 
     def change_instance(self, ago, service, name, to, reason="", **condition):
@@ -97,6 +100,12 @@ class Story:
         self.incident(ago, lasted, f"{service}:8080 on {name} went down: {reason}", [name],
                       [service])
 
+    def deploy(self, ago, lasted, service, name):
+        self.change_instance(ago, service, name, "down", "stopped", phase="stopped")
+        self.change_instance(ago - lasted, service, name, "up")
+        self.incident(ago, lasted, f"{service}:8080 on {name} restarted in {lasted}s: v=1 to v=2",
+                      [name], [service], planned=True)
+
     def answer(self, path, with_lost=False):
         """The answer to a GET, or None."""
         if path == "/v1/status":
@@ -113,6 +122,8 @@ class Story:
             return {"incidents": self.incidents}
         if path == "/v1/retained":
             return {"events": self.retained}
+        if path.startswith("/v1/services/"):
+            return self.answer_service_why(urllib.parse.unquote(path.split("/")[3]))
         if path.endswith("/why"):
             return self.answer_why(path.split("/")[3])
         return next((each for each in self.members.values() if path.endswith(each["id"])), None)
@@ -129,8 +140,17 @@ class Story:
                 "findings": [], "version": "0.5.0",
                 "isolated": False, "warning": None, **self.status}
 
+    def answer_service_why(self, service):
+        found = [{**each, **self.reports.get((service, each["member"]["name"]), {})}
+                 for each in self.services if each["service"] == service]
+        found.sort(key=lambda each: (each.get("phase") != "broken", each["status"] == "up"))
+        return {"service": service, "up": sum(each["status"] == "up" for each in found),
+                "total": len(found), "instances": found}
+
     def answer_why(self, host):
-        member = next(each for each in self.members.values() if each["id"] == host)
+        member = next((each for each in self.members.values() if each["id"] == host), None)
+        if member is None:  # the page of the previous test is still open
+            return None
         reason = member["reason"]
         if not reason:
             return {**member, "cause": f"{member['name']} is alive, and nobody complains about it.",
@@ -199,6 +219,39 @@ def phases():
         story.change_instance(60, "shop", name, "down", "connection refused", phase=phase)
     story.services[4].update(crashes=4)
     story.serve("prices", "n1", crashes=15, crashes_inferred=True)
+    return story
+
+
+def checks():
+    """`shop` is broken on three hosts, for two reasons, and `db` has recovered."""
+    story = Story([f"n{number}" for number in range(1, 6)], lambda *_: {})
+    check = {"checked_by": "agent", "check": "http:/health", "checked": iso(story.start)}
+    failure = {"time": iso(story.start - 1), "reason": "HTTP status 503"}
+    for name in story.members:
+        for service in "shop", "db":
+            story.serve(service, name)
+            story.reports[service, name] = check
+    for name, details in (("n2", {"output": "database pool exhausted"}),
+                          ("n3", {"output": "database pool exhausted"}),
+                          ("n4", {"output_note": "it is only in the log", "cause": "it is busy",
+                                  "advice": "read its log"})):
+        story.outage(200, None, "shop", name, failure["reason"])
+        story.reports["shop", name] = {**check, "failure": {**failure, **details}}
+    story.reports["shop", "n5"] = {"checked_by": "nobody", "note": "It has no health check."}
+    story.reports["db", "n1"] = {**check, "failure": {**failure, "output": "disk full"}}
+    return story
+
+
+def busy_day():
+    """Of 300 services, one is down, one was degraded, and 40 were deployed afterwards."""
+    story = Story(["n1", "n2", "n3"], lambda *_: {})
+    for number in range(300):
+        story.serve(f"app-{number}", "n2")
+    story.serve("app-298", "n3")
+    story.outage(400, None, "app-299", "n2", "HTTP status 503")
+    story.outage(350, 60, "app-298", "n3", "connection refused")
+    for number in range(40):
+        story.deploy(280 - number * 6, 20, f"app-{number}", "n2")
     return story
 
 
@@ -321,6 +374,9 @@ def hostile():
     story.status["cluster"] = ATTACK
     story.serve(ATTACK, "web-1", "down", ATTACK, phase="broken")
     story.services[0].update(tags={ATTACK: ATTACK}, zone=ATTACK)
+    story.reports[ATTACK, "web-1"] = {"check": ATTACK, "note": ATTACK, "failure": {
+        "time": iso(story.start), **dict.fromkeys(
+            ("reason", "cause", "advice", "output", "output_note"), ATTACK)}}
     story.incident(60, None, ATTACK, ["web-1", ATTACK], [ATTACK])
     story.retained = [{"time": iso(story.start), "type": "user", "name": "x", "key": ATTACK,
                        "from": {"name": ATTACK, "id": "1"}, "payload": ATTACK}]

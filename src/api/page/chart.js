@@ -1,10 +1,12 @@
-// A life line for each member, by a tag. In a large cluster, members without trouble share one.
+// The timeline: a row for each service, and for each member or instance, grouped by a tag. If there
+// are many, the stable ones share a row.
 
-import { $, fill, h } from './dom.js';
+import { $, fill, h, put } from './dom.js';
 import { href, parameter } from './route.js';
-import { clip, clock, collator, many, shorten } from './story.js';
+import { clip, clock, collator, many, number, shorten } from './story.js';
 
 const FEW = 80; // so many members all get a line with a name
+const FEW_SERVICES = 12; // the same for services
 const NAMED = 18; // the height of a line with a name
 const PREFERRED = ['zone', 'az', 'region', 'dc', 'rack', 'role'];
 const STEPS = [0.5, 1, 2, 5, 10, 15, 30, 60, 120, 240, 720, 1440, 4320]
@@ -15,9 +17,15 @@ const LEGENDS = {
     away: 'away (planned)', left: 'left', restart: 'restarted', unknown: 'no data' },
   instance: { alive: 'up', away: 'draining', failed: 'broken or lost',
     left: 'starting or stopped', unknown: 'no data' },
+  service: { alive: 'up', suspect: 'degraded', failed: 'down', away: 'draining',
+    left: 'starting or stopped' },
+  both: { alive: 'alive or up', suspect: 'suspect or degraded', failed: 'failed or down',
+    away: 'away or draining (planned)', left: 'left, stopped or starting', restart: 'restarted',
+    unknown: 'no data' },
 };
 
 const open = new Set(); // groups that show all their members
+const openServices = new Set(); // the same for the shared rows of services
 
 // Fills the choice of tags, and returns the chosen one. Good tags make a few groups.
 function chooseTag({ subjects }) {
@@ -47,6 +55,39 @@ function parts({ changes }, from, to) {
 const hasTrouble = (member, from, to) => parts(member, from, to).some(([state]) =>
   state === 'failed' || state === 'suspect' || state === 'away');
 
+// The most urgent services get a row. The others share one for each kind: failures, planned
+// changes, and none.
+function layOutServices({ story, from, to, mark, services }) {
+  const ranked = services.map((member) => {
+    const states = parts(member, from, to).map(([state]) => state);
+    const state = story.stateAt(member, mark ?? to);
+    const rank = [state === 'failed', state === 'suspect', states.includes('failed'),
+      states.includes('suspect'), states.some((each) => each !== 'alive'), true].indexOf(true);
+    return { height: NAMED, member, text: member.name, state, rank, states };
+  }).filter(({ states }) => states.length).sort((a, b) => a.rank - b.rank);
+  if (!ranked.length) return [];
+  const counts = ['down', 'degraded'].flatMap((word, rank) => {
+    const count = ranked.filter((each) => each.rank === rank).length;
+    return count ? `, ${number(count)} ${word}` : [];
+  });
+  const rows = [{ height: 30, heading: 'Services',
+    text: many(ranked.length, 'service') + counts.join('') }];
+  let room = FEW_SERVICES;
+  for (const [value, ranks, drawn] of [['with failures', [0, 1, 2, 3], ['failed', 'suspect']],
+    ['with planned stops', [4], ['away', 'left']], ['stable', [5], []]]) {
+    const all = ranked.filter((each) => ranks.includes(each.rank));
+    const isOpen = ranked.length <= FEW_SERVICES || openServices.has(value);
+    const named = isOpen ? all : all.slice(0, drawn.length ? room : 0);
+    const shared = all.slice(named.length).map((each) => each.member);
+    room = Math.max(0, room - named.length);
+    rows.push(...named);
+    if (!shared.length) continue;
+    rows.push({ height: NAMED, value, shared, drawn, state: 'steady', text: drawn.length
+      ? `${number(shared.length)} ${value}` : many(shared.length, 'stable service') });
+  }
+  return rows;
+}
+
 // From top to bottom: headings, members, and members that share a line.
 function layOut(view, key) {
   const { story, from, to, mark, subjects, noun } = view;
@@ -64,11 +105,14 @@ function layOut(view, key) {
     rows.push({ ...row, y: height });
     height += row.height;
   };
+  layOutServices(view).forEach(add);
+  const hasServices = rows.length > 0;
   for (const [value, all] of [...groups].sort(([a], [b]) => collator.compare(a, b))) {
     const failed = all.filter((each) => story.stateAt(each, mark ?? to) === 'failed').length;
     const text = failed ? `${failed} of ${all.length} ${LEGENDS[noun].failed}`
       : many(all.length, noun);
     if (key) add({ height: 30, heading: `${clip(key, 20)} ${clip(value || '-')}`, text });
+    else if (hasServices) add({ height: 30, heading: 'Members', text });
     const isSmall = members.length <= FEW;
     const some = isSmall || open.has(value) ? all
       : all.filter((each) => hasTrouble(each, from, to));
@@ -83,7 +127,9 @@ function layOut(view, key) {
   return [rows, height];
 }
 
-const show = ({ id }) => { location.hash = href('members', id); };
+function show({ id, name, isService }) {
+  location.hash = isService ? href('services', name) : href('members', id);
+}
 
 function drawNames(rows, { draw }) {
   const named = rows.filter((row) => row.text);
@@ -94,8 +140,9 @@ function drawNames(rows, { draw }) {
   });
   fill($('names'), named.map((row) =>
     [row.y, row.heading, row.text, row.state, row.member?.id, room]), () =>
-    named.map(({ y, height, heading, text, short = text, state, member, value }) => {
-      const onclick = () => (member ? show(member) : draw(open.add(value)));
+    named.map(({ y, height, heading, text, short = text, state, member, value, shared }) => {
+      const onclick = () =>
+        (member ? show(member) : draw((shared ? openServices : open).add(value)));
       const node = heading ? h('h3', {}, heading, h('small', {}, text))
         : h('button', { type: 'button', className: state, title: text, onclick }, short);
       node.style.top = `${y}px`;
@@ -127,9 +174,11 @@ function drawLines(rows, height, grid, { story, from, to, mark }) {
     const width = Math.max(end - begin, isThick ? least : 0);
     paths[path].push(`M${Math.min(begin, BOX - width)} ${y}h${width}v${tall}h${-width}z`);
   };
-  for (const { y, height: tall, member, value } of rows) {
+  for (const { y, height: tall, member, value, shared = [], drawn } of rows) {
     for (const line of value === undefined ? [] : [4, 7, 10, 13]) box('alive', 0, BOX, y + line, 1);
-    for (const [state, begin, end] of member ? parts(member, from, to) : []) {
+    const spans = member ? parts(member, from, to)
+      : shared.flatMap((each) => parts(each, from, to).filter(([state]) => drawn.includes(state)));
+    for (const [state, begin, end] of spans) {
       const isThick = state === 'failed' || state === 'suspect';
       const thin = state !== 'alive' ? 'left' : tall === NAMED ? state : 'dense';
       const path = isThick || state === 'away' ? state : thin;
@@ -148,16 +197,17 @@ function drawLines(rows, height, grid, { story, from, to, mark }) {
   for (const path of svg.children) path.setAttribute('d', paths[path.classList[0]].join(''));
 }
 
-// Draws members or instances, as `noun` says. Returns the id of the section.
-export function drawChart(data, subjects, noun) {
-  const view = { ...data, subjects, noun };
+// Draws members or instances, as `noun` says, below any services. Returns the id of the section.
+export function drawChart(data, subjects, noun, services = []) {
+  const view = { ...data, subjects, noun, services };
+  const legend = services.length ? 'both' : noun;
   $('timeline').hidden = false; // its width is measured below
-  fill($('timeline').querySelector('h2'), noun, () => [`Timeline by ${noun}`]);
+  put($('timeline').querySelector('h2'), services.length ? 'Timeline' : `Timeline by ${noun}`);
   const [rows, height] = layOut(view, chooseTag(view));
   drawNames(rows, view);
   drawLines(rows, height, drawAxis(view), view);
-  fill($('legend'), noun, () =>
-    Object.entries(LEGENDS[noun]).map(([className, text]) => h('span', { className }, text)));
+  fill($('legend'), legend, () =>
+    Object.entries(LEGENDS[legend]).map(([className, text]) => h('span', { className }, text)));
   const under = ({ clientX, clientY }) => {
     const { left, top, width } = $('lines').getBoundingClientRect();
     const row = rows.findLast((each) => each.y <= clientY - top);
@@ -172,7 +222,8 @@ export function drawChart(data, subjects, noun) {
     $('tip').hidden = !member;
     if (!member) return;
     const state = view.story.stateAt(member, t);
-    $('tip').textContent = `${clip(member.name)}: ${LEGENDS[noun][state] ?? state ?? 'not listed'}`;
+    const words = LEGENDS[member.isService ? 'service' : noun];
+    $('tip').textContent = `${clip(member.name)}: ${words[state] ?? state ?? 'not listed'}`;
     $('tip').style.transform = `translate(${event.clientX + 12}px, ${event.clientY + 14}px)`;
   };
   $('lines').onmouseleave = () => { $('tip').hidden = true; };

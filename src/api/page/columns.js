@@ -52,12 +52,12 @@ export function meter(counts) {
   return h('span', { className: 'meter', ariaHidden: true }, ...parts);
 }
 
-const serviceLink = (name) => h('a', { href: href('services', name) }, name);
-const memberLink = ({ name, id }, { named }) =>
+export const serviceLink = (name) => h('a', { href: href('services', name) }, name);
+export const memberLink = ({ name, id }, { named }) =>
   h('a', { href: href('members', !id || named.get(name)?.id === id ? name : id) }, name);
 
 /** @type {(items: unknown[], show?: Function) => (Node|string)[]} */
-function few(items, show = String) {
+export function few(items, show = String) {
   const shown = items.slice(0, LINKS_MAX).flatMap((each) => [', ', show(each)]).slice(1);
   const rest = items.length - LINKS_MAX;
   return rest > 0 ? [...shown, ` and ${number(rest)} more`] : shown;
@@ -66,12 +66,12 @@ function few(items, show = String) {
 const field = (title, cell) => ({ title, value: (row) => row[title.toLowerCase()], cell });
 const status = { title: 'Status', value: (row) => ORDER.indexOf(row.status),
   cell: (row) => badge(row.status) };
+export const statusBadge = (row) => (row.status === 'down'
+  ? badge(row.phase ? `down: ${row.phase}` : 'down', TONES[row.phase] ?? '') : badge(row.status));
 const statusAndPhase = { title: 'Status',
   value: (row) => ORDER.indexOf(row.isLooping && !row.hasFailed ? 'unstable'
     : row.phase ?? row.status),
-  cell: (row) => (row.status === 'down'
-    ? badge(row.phase ? `down: ${row.phase}` : 'down', TONES[row.phase] ?? '')
-    : badge(row.status)) };
+  cell: statusBadge };
 const reason = field('Reason', (row) => [row.reason, row.reason && row.crashes && ' ',
   row.crashes && badge(row.crashes, 'warn')]);
 const since = { title: 'Since', value: (row) => row.since || 0, cell: sinceCell };
@@ -110,10 +110,18 @@ function lasted({ began, ended, ongoing, failure, isUnlisted }) {
   return ended > began ? duration(ended - began) : '';
 }
 
+/** @type {(incident: object) => number} Sorts ongoing failures first, and planned changes last. */
+function urgency({ failure, ongoing, planned }) {
+  if (failure) return ongoing ? 0 : 1;
+  return planned ? 3 : 2;
+}
+
 export const incidents = new Table('incidents', '-time', [
   { title: 'Time', value: (row) => row.began, cell: (row, data) =>
     h('a', { href: hrefAt(row.began), title: 'Show the cluster at this time' },
       ...sinceCell({ since: row.began }, data)) },
+  { title: 'Kind', value: urgency,
+    cell: (row) => (row.failure ? badge('failure', 'bad') : row.planned && badge('planned', '')) },
   { title: 'Lasted', cell: lasted,
     value: (row) => (row.ongoing ? Number.MAX_SAFE_INTEGER : row.ended || row.began) - row.began },
   { title: 'What happened', value: (row) => row.summary, cell: (row) => [

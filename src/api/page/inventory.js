@@ -9,19 +9,20 @@ import { collator, explain, instanceId } from './story.js';
 const CRASH_LOOP = 3;
 const CRASHES_MAX = 15;
 const FORGET_CRASHES_MS = 600_000;
+const STATES = { up: 'alive', draining: 'away', down: 'left', unknown: 'left' };
 
 /** @type {(instance: {phase?: string}) => boolean} */
 const hasFailed = ({ phase }) => phase === 'broken' || phase === 'lost';
 
 /** @type {(instance: object) => string} A health check cannot tell whether an outage is a crash. */
-function describeCrashes({ crashes, crashes_inferred: isInferred }) {
+export function describeCrashes({ crashes, crashes_inferred: isInferred }) {
   if (!crashes) return '';
   const times = `${crashes} times${crashes < CRASHES_MAX ? '' : ' or more'}`;
   return `${isInferred ? 'went down' : 'crashed'} ${crashes === 1 ? 'once' : times}`;
 }
 
 /** @type {(rows: object[], keyOf: (row: object) => string) => Map<string, object[]>} */
-function group(rows, keyOf) {
+export function group(rows, keyOf) {
   const groups = new Map();
   for (const row of rows) {
     const key = keyOf(row);
@@ -49,18 +50,22 @@ export function listMembers(story, at) {
   });
 }
 
+/** @type {(history: object, incidents: object[]) => object} The failure before its first event. */
+const firstFailure = ({ service, member, changes: [{ t }] }, incidents) =>
+  incidents.find(({ failure, began, ended, services, members }) =>
+    failure && began < t && !(ended < t) && services.includes(service) &&
+    members.includes(member.name));
+
 /**
  * An event does not include the previous phase. Before the first one, the incidents and the
  * member's status tell whether a down instance had failed.
  * @type {(history: object, story: Story, incidents: object[]) => string|undefined}
  */
-function firstPhase({ service, member, changes: [{ t, from }] }, story, incidents) {
+function firstPhase(history, story, incidents) {
+  const { member, changes: [{ from }] } = history;
   if (from !== 'down') return undefined;
   if (story.members.get(member.id)?.changes[0]?.from === 'failed') return 'lost';
-  const wasBroken = incidents.some(({ failure, began, ended, services, members }) =>
-    failure && began < t && !(ended < t) && services.includes(service) &&
-    members.includes(member.name));
-  return wasBroken ? 'broken' : undefined;
+  return firstFailure(history, incidents) ? 'broken' : undefined;
 }
 
 /**
@@ -139,26 +144,86 @@ export function listProblems(members, services) {
   return ofServices.concat(members.filter((each) => ['failed', 'suspect'].includes(each.status)));
 }
 
+/** @type {(instance: object) => string|undefined} How the timeline draws it. */
+const stateOf = (instance) => (hasFailed(instance) ? 'failed' : STATES[instance.status]);
+
+/**
+ * The changes of an instance, from its events and its entry in the list. One may be missing.
+ * @type {(history?: object, listed?: object, story: Story, incidents: object[]) => object[]}
+ */
+function changesOf(history, listed, story, incidents) {
+  const changes = history?.changes.map(({ t, to, event }) =>
+    ({ t, to: stateOf({ status: to, phase: event.service.phase }) })) ?? [];
+  const last = changes.at(-1);
+  if (history?.changes[0].from) {
+    // The state before the first event began with its incident, and not before its member joined.
+    const [{ t, from: status }] = history.changes;
+    const phase = firstPhase(history, story, incidents);
+    const joined = story.members.get(history.member.id)?.changes[0];
+    const began = phase === 'broken' ? firstFailure(history, incidents).began
+      : joined?.from === null && !joined.isGuess && Math.min(joined.t, t);
+    changes.unshift({ t: began || 0, to: stateOf({ status, phase }) });
+  }
+  if (listed && !(listed.since <= last?.t)) changes.push({ t: listed.since, to: stateOf(listed) });
+  if (!listed && last.to) {
+    // No event reports that a down instance is no longer listed. A lost one lasted as long as the
+    // failure of its member.
+    const isLost = history.changes.at(-1).event.service.phase === 'lost';
+    const end = isLost && story.members.get(history.member.id)?.changes
+      .find((each) => each.t > last.t && each.to !== 'failed');
+    changes.push({ t: end ? end.t : last.t });
+  }
+  return changes;
+}
+
 /**
  * The rows of a service's timeline.
  * @type {(instances: object[], story: Story, incidents: object[]) => object[]}
  */
 export function listTimelines(instances, story, incidents) {
   const byHost = group(instances, (each) => each.member.id);
-  const states = { up: 'alive', draining: 'away', down: 'left', unknown: 'left' };
-  const stateOf = (each) => (hasFailed(each) ? 'failed' : states[each.status]);
   return instances.map((instance) => {
-    const { service, address, member, zone, tags, since } = instance;
+    const { service, address, member, zone, tags } = instance;
     const history = story.instances.get(instanceId(service, address, member));
-    const changes = history?.changes.map(({ t, to, event }) =>
-      ({ t, to: stateOf({ status: to, phase: event.service.phase }) })) ?? [];
-    if (history) {
-      changes[0].from =
-        stateOf({ status: history.changes[0].from, phase: firstPhase(history, story, incidents) });
-    }
-    if (!history || since > changes.at(-1).t) changes.push({ t: since, to: stateOf(instance) });
     const port = byHost.get(member.id).length > 1 ? address.slice(address.lastIndexOf(':')) : '';
-    return { id: member.id, name: member.name + port, changes,
-      tags: zone ? { zone, ...tags } : tags };
+    return { id: member.id, name: member.name + port, tags: zone ? { zone, ...tags } : tags,
+      changes: changesOf(history, instance, story, incidents) };
   });
+}
+
+/** @type {(lives: object[][]) => object[]} The changes of a service, from its instances'. */
+function combine(lives) {
+  const counts = { alive: 0, failed: 0, away: 0, left: 0 };
+  const state = () => (counts.alive && counts.failed ? 'suspect'
+    : Object.keys(counts).find((each) => counts[each]));
+  const steps = lives.flatMap((life) => life.map(({ t, to }, index) =>
+    ({ t, from: life[index - 1]?.to, to }))).sort((a, b) => a.t - b.t);
+  const changes = [];
+  steps.forEach(({ t, from, to }, index) => {
+    if (from) counts[from] -= 1;
+    if (to) counts[to] += 1;
+    // Instances that change together, as on a failed member, are one change.
+    if (steps[index + 1]?.t === t) return;
+    if (state() !== changes.at(-1)?.to) changes.push({ t, to: state() });
+  });
+  return changes;
+}
+
+/**
+ * A timeline row for each service, including those that are no longer listed. `failed` means that
+ * no instance is up and some have failed, and `suspect` that the service is degraded.
+ * @type {(listed: object[], story: Story, incidents: object[]) => object[]}
+ */
+export function listServiceTimelines(listed, story, incidents) {
+  const all = new Map([...story.instances].map(([id, history]) =>
+    [id, { service: history.service, history }]));
+  for (const { service, address, member, status, phase, since } of listed) {
+    const id = instanceId(service, address, member);
+    all.set(id, { service, history: story.instances.get(id),
+      entry: { status, phase, since: Date.parse(since) } });
+  }
+  return [...group(all.values(), (each) => each.service)].map(([name, instances]) => ({
+    name, isService: true, changes: combine(instances.map(({ history, entry }) =>
+      changesOf(history, entry, story, incidents))),
+  })).sort((a, b) => collator.compare(a.name, b.name));
 }

@@ -40,8 +40,7 @@ const span = () => SPANS[spanKey()][1] * 60_000;
 const size = () => Object.values(status?.members ?? {}).reduce((sum, count) => sum + count, 0);
 
 // With `last`, it sends the ETag of the last answer. It returns null if nothing is new.
-async function get(path, last = {}) {
-  const { token } = sessionStorage;
+async function get(path, last = {}, token = sessionStorage.token) {
   const headers = token ? { Authorization: `Bearer ${token}` } : {};
   if (last.etag) headers['If-None-Match'] = last.etag;
   const answer = await fetch(path,
@@ -185,7 +184,7 @@ function say({ tone, lead, rest = '', aside = '' }, ...trust) {
 }
 
 // How far one can trust this host.
-function trust({ isIsolated, hasLostMost }) {
+function trust({ isIsolated, hasLostMost, up }) {
   const { name, cluster, agreement: { peers, agreeing }, findings } = status;
   const warning = reads.status.warning ?? reads.services.warning;
   const line = ['This is the view of ', { b: clip(name) }, ` in cluster ${clip(cluster)}. `];
@@ -206,8 +205,10 @@ function trust({ isIsolated, hasLostMost }) {
   } else if (warning && !isIsolated && !hasLostMost) {
     line.push({ b: 'Warning: ' }, `${warning}.`);
   } else if (peers > 0 && agreeing === peers) {
+    // In a large cluster, an agent has recent messages from only some of the members.
+    const which = peers === up - 1 ? '' : ' that it is in contact with';
     line.push(peers === 1 ? 'Its peer agrees with it.'
-      : `All ${number(peers)} peers that it is in contact with agree.`);
+      : `All ${number(peers)} peers${which} agree.`);
   }
   return line;
 }
@@ -259,7 +260,8 @@ const servicesOf = memo((list) =>
 function collect(t) {
   const to = still === null ? t : Math.min(now(), t + span() * 0.2);
   return { ...membersOf(story.sorted), ...servicesOf(services), story, incidents, historyError, t,
-    from: to - span(), to, mark: still, period: SPANS[spanKey()][0], get, draw, visit };
+    from: to - span(), to, mark: still, period: SPANS[spanKey()][0], get, draw, visit,
+    listed: services, acceptsTokens: status.api?.some((each) => !each.startsWith('unix:')) };
 }
 
 function drawPicture(t) {

@@ -42,14 +42,15 @@ export class Table {
   /**
    * @param {object[]} all
    * @param {object} data Passed to the cells.
-   * @param {{empty: string, size?: number, omit?: string, matches?: Function}} options
+   * @param {{empty: string, size?: number, omit?: string, matches?: Function, first?: string}}
+   *   options `first` replaces the default order.
    * @returns {string} The id of the section.
    */
-  draw(all, data, { empty, size = 25, omit, matches }) {
+  draw(all, data, { empty, size = 25, omit, matches, first }) {
     const { options } = route();
     const columns = this.columns.filter((each) => each.title !== omit);
     const columnOf = (order) => columns.find((each) => keyOf(each) === order?.replace(/^-/, ''));
-    const order = [options.get(this.id), this.order].find(columnOf);
+    const order = [options.get(this.id), first, this.order].find(columnOf);
     const sign = order.startsWith('-') ? -1 : 1;
     const rows = this.#filter(this.#sort(all, columnOf(order), sign), matches);
     const pageKey = `${this.id}-page`;

@@ -3,11 +3,12 @@
 import { drawChart } from './chart.js';
 import * as ui from './columns.js';
 import { $, h, memo, put } from './dom.js';
-import { listProblems, listTimelines } from './inventory.js';
+import { listProblems, listServiceTimelines, listTimelines } from './inventory.js';
 import { drawDiagnosis, drawRetained } from './panel.js';
 import { amend, href, route } from './route.js';
 import { matcher } from './search.js';
-import { clip, number } from './story.js';
+import { clip, many, number } from './story.js';
+import { drawWhy } from './why.js';
 
 /** @typedef {(data: object, name: string, matches?: Function) => string[]} View */
 
@@ -17,6 +18,8 @@ const NO_SERVICES = 'No services are registered. Use "muster run" to register on
 const problemsOf = memo(listProblems);
 const timelinesOf = memo((all, matches, story, known, _lastEvent) =>
   listTimelines(matches ? all.filter(matches) : all, story, known));
+const serviceTimelinesOf = memo((listed, story, known, _lastEvent) =>
+  listServiceTimelines(listed, story, known));
 const anyInstance = memo((matches) => matches && ((service) => service.instances.some(matches)));
 const commonTags = memo(({ instances }) => {
   const counts = new Map();
@@ -29,13 +32,13 @@ const filterOf = memo((query, tag) => {
   return (row) => matches(row) && ui.tagsOf(row).includes(tag);
 });
 
-/** @type {(text: string, status?: string, facts?: object) => string} */
-function title(text, status, facts = {}) {
+/** @type {(text: string, status?: string, facts?: object, alert?: Node) => string} */
+function title(text, status, facts = {}, alert = '') {
   const { view, name, options } = route();
   const parent = name && document.querySelector('nav [aria-current]')?.textContent;
   const tag = options.get('tag');
   put($('title'), parent ? h('a', { href: href(view), className: 'parent' }, parent) : '',
-    h('h2', {}, text), status ? ui.badge(status) : '',
+    h('h2', {}, text), status ? ui.badge(status) : '', alert,
     tag ? h('a', { className: 'tag filter', href: amend({ tag: '' }),
       title: 'Remove this filter' }, tag) : '',
     h('dl', {}, ...Object.entries(facts).filter(([, value]) => value?.length).map(([key, value]) =>
@@ -47,8 +50,8 @@ function title(text, status, facts = {}) {
 const runsAny = ({ byMember, named }, hosts, names) => hosts.some((host) =>
   byMember.get(named.get(host)?.id)?.some((each) => names.includes(each.service)));
 
-/** @type {(data: object, size: number, holds?: Function) => string} */
-function incidents(data, size, holds = () => true) {
+/** @type {(data: object, size: number, holds?: Function, order?: string) => string} */
+function incidents(data, size, holds = () => true, order = '-time') {
   // Before 1.1.0, the removal of a down instance could leave its incident open.
   const isUnlisted = (each) =>
     each.ongoing && each.services.length && !runsAny(data, each.members, each.services);
@@ -56,9 +59,14 @@ function incidents(data, size, holds = () => true) {
     (isUnlisted(each) ? { ...each, ongoing: false, isUnlisted: true } : each));
   const rows = all.filter((each) =>
     (each.ongoing || (each.ended || each.began) >= data.from) && holds(each));
-  return ui.incidents.draw(rows, data,
-    { size, empty: data.historyError ?? `No incidents were recorded in the last ${data.period}.` });
+  // Sorting is stable, so the newest incident of each kind comes first.
+  return ui.incidents.draw(order === 'kind' ? rows.reverse() : rows, data, { size, first: order,
+    empty: data.historyError ?? `No incidents were recorded in the last ${data.period}.` });
 }
+
+/** @type {(data: object) => string} */
+const clusterTimeline = (data) => drawChart(data, data.story.sorted, 'member',
+  serviceTimelinesOf(data.listed, data.story, data.incidents, data.story.last));
 
 /** @type {(label: string, view: string, rows: object[]) => HTMLElement} */
 function total(label, view, rows) {
@@ -76,7 +84,7 @@ function overview(data) {
     total('Services', 'services', data.services), total('Instances', 'instances', data.instances));
   const problems = problemsOf(data.members, data.services);
   return ['totals', problems.length && ui.problems.draw(problems, data, { size: 8 }),
-    incidents(data, 5), drawChart(data, data.story.sorted, 'member')];
+    incidents(data, 5, () => true, 'kind'), clusterTimeline(data)];
 }
 
 /** @type {View} */
@@ -86,7 +94,7 @@ function service(data, name, matches) {
     : each.failure && runsAny(data, each.members, [name])));
   if (!found) return [title(`No service named '${clip(name)}' is listed`), past];
   const facts = { Instances: ui.countsOf(found), 'Filter by tag': ui.chips(commonTags(found)) };
-  return [title(name, found.status, facts), past,
+  return [title(name, found.status, facts), data.mark === null && drawWhy(found, data), past,
     ui.instances.draw(found.instances, data,
       { omit: 'Service', matches, empty: 'No instances match.' }),
     drawChart(data,
@@ -101,12 +109,18 @@ function member(data, name) {
   if (!found) return [title(`No member named '${clip(name)}' is listed`), past];
   const history = data.story.members.get(found.id);
   const roundTrip = drawDiagnosis(history, data);
-  return [title(found.name, found.status, { Address: found.address, Reason: found.reason,
-    Since: ui.sinceCell(found, data), Version: found.version, 'Round trip': roundTrip,
-    Tags: ui.chips(ui.tagsOf(found)) }), data.mark === null && 'diagnosis', 'changes', past,
-  ui.instances.draw(data.byMember.get(found.id) ?? [], data,
-    { omit: 'Host', empty: 'No services are registered on this member.' }),
-  drawChart(data, [history], 'member')];
+  const own = data.byMember.get(found.id) ?? [];
+  const broken =
+    [...new Set(own.filter((each) => each.phase === 'broken').map((each) => each.service))];
+  const facts = { 'Broken services': ui.few(broken, ui.serviceLink), Address: found.address,
+    Reason: found.reason, Since: ui.sinceCell(found, data), Version: found.version,
+    'Round trip': roundTrip, Tags: ui.chips(ui.tagsOf(found)) };
+  const alert = broken.length ? ui.badge(many(broken.length, 'broken service'), 'bad') : '';
+  return [title(found.name, found.status, facts, alert), data.mark === null && 'diagnosis',
+    'changes', past,
+    ui.instances.draw(own, data,
+      { omit: 'Host', empty: 'No services are registered on this member.' }),
+    drawChart(data, [history], 'member')];
 }
 
 /** @type {View} */
@@ -130,7 +144,7 @@ const VIEWS = {
   members: (data, name, matches) => (name ? member(data, name)
     : [matches && title('Filtered by'),
       ui.members.draw(data.members, data, { matches, empty: 'No members match.' })]),
-  history: (data) => [incidents(data, 25), drawChart(data, data.story.sorted, 'member')],
+  history: (data) => [incidents(data, 25), clusterTimeline(data)],
   retained: (data) => [drawRetained(data)],
 };
 
