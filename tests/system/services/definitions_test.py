@@ -88,7 +88,7 @@ class ServiceDefinitionsTest(RackTest):
         expect("up")
         admin.kill()
         expect("check 1 (tcp:9000): connection refused")
-        assert "no process is listening on port 9000" in host.muster("doctor")
+        assert "no process is listening on TCP port 9000" in host.muster("doctor")
 
     def test_exec_checks_get_the_service_name_and_address_in_their_environment(self):
         note = (f"exec:echo $MUSTER_SERVICE_IP $MUSTER_SERVICE_PORT >{self.rack.folder}/"

@@ -195,7 +195,7 @@ class DownServicesTest(RackTest):
 
     def test_doctor_reports_a_service_that_listens_only_on_loopback(self):
         host = start_with_checks(self.rack, web="tcp")
-        host.says("doctor", 3, "no process is listening on port 8080")
+        host.says("doctor", 3, "no process is listening on TCP port 8080")
         program = listen(host, "127.0.0.1")
         host.says("doctor", 3, "listens on 127.0.0.1:8080", f"listen on {host.ip} or on 0.0.0.0")
         assert reasons(host) == {"web": "connection refused"}
@@ -297,7 +297,8 @@ class DownServicesTest(RackTest):
         host.says("doctor", 0, "services ok")
         host.get("/v1/services/web:8080", "DELETE")
         host.get("/v1/services/job:9000", "PUT", '{"status": "down", "reason": "paused"}')
-        assert "try:" not in host.says("doctor", 3, "job:9000 is down: paused")
+        said = host.says("doctor", 3, "job:9000 is down: paused")
+        assert said.count("try:") == said.count("try: muster why job") == 1, said
 
     @timing.test(limit=0.5)  # the search for a cause ends after 1 s
     def test_muster_run_says_why_its_service_is_not_up(self):

@@ -160,7 +160,7 @@ class HealthChecksTest(RackTest):
             "/local localhost None", "/site web.test None",
             *(f"/{status} {host.ip}:8080 None" for status in (301, 302, 401))}, requests(self.rack)
         said = host.says("doctor", 3, "does not follow redirects",
-                         "no process is listening on port 81", "correct the port in the URL")
+                         "no process is listening on TCP port 81", "correct the port in the URL")
         assert "hunter2" not in said + host.log() + json.dumps(host.get("/v1/services"))
         assert libraries(host) == []
 

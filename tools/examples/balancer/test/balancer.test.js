@@ -74,7 +74,7 @@ test('an agent that restarts takes no backend away', async (t) => {
   for (const { kind, knows, program } of site.balancers) {
     await until(`${kind} no longer has the backend`, async () => !await knows(3));
     const counts = () => (
-      program.said.flatMap((line) => /(\d+) instances are up$/.exec(line)?.[1] ?? []));
+      program.said.flatMap((line) => /(\d+) instances are up(?:;|$)/.exec(line)?.[1] ?? []));
     await until(`the feed of ${kind} says so`, () => counts().length > 1);
     assert.deepEqual(counts(), ['10', '9'], 'each list that was in use');
   }
