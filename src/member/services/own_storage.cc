@@ -110,6 +110,10 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
     return;
   }
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
+  // A crash that has expired since would be announced and removed at once.
+  if (entry.failed_us && FromSavedTime(*entry.failed_us) + options_.forget_after <= host_->Now()) {
+    return;
+  }
   // A registration through the API says nothing about a service of the config file.
   const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
   if (is_of_file && owner != static_cast<size_t>(Owner::kConfig)) return;
