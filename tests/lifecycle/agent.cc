@@ -313,6 +313,13 @@ class Agent::Run : public model::ServiceDirectory {
   std::vector<model::ServiceKey> FindKeys(const std::string& name, uint16_t port) const override {
     return own_.FindKeys(name, port);
   }
+  std::vector<model::CheckReport> ReportChecks(const model::CheckQuery& query) const override {
+    return own_.ReportChecks(query.service, query.port);
+  }
+  absl::Status NoteCheck(const model::ServiceKey& key, const std::string& check,
+                         const model::CheckFailure& failure) override {
+    return own_.NoteCheck(key, check, failure);
+  }
   size_t CountOwn() const override { return own_.CountOwn(); }
   absl::Status Put(const Order& order, Holder holder) override { return own_.Put(order, holder); }
   void Release(const model::ServiceKey& key, Holder holder) override { own_.Release(key, holder); }

@@ -88,6 +88,7 @@ void Comparison::CompareList() {
 // Handlers and client libraries see only the events, so replaying them must reproduce the list.
 void Comparison::CompareEvents() {
   const Truth::Recent& recent = truth_->recent();
+  std::set<InstanceId> deregistered = recent.deregistered;
   for (const InstanceEvent& event : events_) {
     const std::string id = event.id.ToString();
     const auto expected = expected_.find(event.id);
@@ -98,6 +99,8 @@ void Comparison::CompareEvents() {
     if (event.type == "self.started") last_event_.clear();
     if (!absl::StartsWith(event.type, "service.")) continue;
     last_event_[event.id] = event.type;
+    // This event belongs to an earlier instance with the same id.
+    if (event.phase == "stopped" && deregistered.erase(event.id) > 0) continue;
     Require(expected == expected_.end() || !expected->second.is_slow_start, id,
             "is only slow to start under 'muster run', but has caused " + event.type);
   }

@@ -36,5 +36,12 @@ TEST(LifecycleTest, AllAgentsReportTheTrueServiceStateInRandomScenarios) {
   }
 }
 
+TEST(LifecycleTest, ASlowStartAfterARemovedOrExpiredCrashCausesNoServiceDown) {
+  for (const uint64_t seed : {6091U, 6515U}) {
+    const Outcome outcome = Play(seed);
+    EXPECT_FALSE(outcome.has_failed) << outcome.story;
+  }
+}
+
 }  // namespace
 }  // namespace muster::lifecycle

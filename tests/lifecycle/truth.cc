@@ -194,6 +194,7 @@ void Truth::Deregistered(const InstanceId& id) {
   Answer retires = StateOf(id) == State::kStopped
                        ? Answer::kYes
                        : kNot[static_cast<size_t>(instances_.at(id).was_up)];
+  if (!instances_.at(id).is_slow_start) recent_.deregistered.insert(id);
   // Maintenance survives the removal of a [[service]] table.
   if (instances_.at(id).setup.way != Way::kConfig) maintenance_.erase(id);
   instances_.erase(id);

@@ -67,6 +67,7 @@ class Truth {
     TimePoint since;
     std::set<InstanceId> broken, up;
     bool has_host_fault = false;
+    std::set<InstanceId> deregistered = {};  // without the slow starts
   };
 
   void Advance(TimePoint now);
