@@ -60,7 +60,7 @@ void Health::Take(const runtime::CheckResult& result) {
 }
 
 void Health::TakeBody(const std::string& body) {
-  if (std::exchange(prints_next_body_, false)) {
+  if (!body.empty() && std::exchange(prints_next_body_, false)) {
     output_->Talk("warning: " + plan_->service +
                   " responded to its health check with: " + runtime::PlainLine(body));
   }

@@ -46,7 +46,7 @@ void OwnServices::NoteResult(Own* own) const {
 void OwnServices::HandleBody(const Key& key, const std::string& body) {
   Own& own = services_.at(key);
   own.failures.Fail(host_->Now(), own.order.reason).output = body;
-  if (!std::exchange(own.logs_next_body, false)) return;
+  if (body.empty() || !std::exchange(own.logs_next_body, false)) return;
   runtime::Log(LevelOfFailure(own), runtime::LogLine()
                                         .Add("event", "service.output")
                                         .Add("service", key.ToString())

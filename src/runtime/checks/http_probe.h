@@ -30,7 +30,7 @@ class HttpProbe {
   using Done = std::function<void(const CheckResult& result)>;
 
   // `target` must outlive the probe. After `done` has got a bad status, `on_body` gets the start of
-  // that response's body, if it has one.
+  // that response's body.
   HttpProbe(uv_loop_t* loop, const CheckTarget* target,
             ResponseDrain::BodyHandler on_body = nullptr);
 

@@ -77,7 +77,7 @@ void ResponseDrain::DeliverBody() {
   if (!handler) return;
   // The TLS session can still hold a part of the record with the status line.
   if (response_.decrypt) response_.start += response_.decrypt("");
-  if (const std::string body = StartOfBody(response_.start); !body.empty()) handler(body);
+  handler(StartOfBody(response_.start));
 }
 
 void ResponseDrain::Close() {

@@ -39,7 +39,7 @@ class ResponseDrain {
   // Starts discarding input from a duplicate of `socket`.
   void Start(int socket, OpenResponse response);
   // Call this in the loop iteration of Start(). `handler` later gets the start of the body, as far
-  // as it has arrived within the limits. It is not called for an empty body.
+  // as it has arrived within the limits.
   void KeepBody(BodyHandler handler);
   // Closes the connection after at most `delay_ms`, even if the response is incomplete.
   void CloseWithin(uint64_t delay_ms);
