@@ -62,9 +62,11 @@ void AddInstanceRows(const InstanceGroup& group, int64_t now_us, bool shows_all,
   const size_t shown = shows_all ? group.size() : std::min(group.size(), kGroupRowsMax);
   for (size_t i = 0; i < shown; ++i) {
     const std::string crashes = CrashesOf(*group[i]);
+    const api::StringMap& tags = group[i]->tags;
     table->AddField(
         i > 0 ? "" : (group.size() == 1 ? "Instance" : "Instances"),
-        absl::StrCat(LabelOf(*group[i]), ", since ", TimeAndAge(group[i]->since, now_us),
+        absl::StrCat(LabelOf(*group[i]), tags.empty() ? "" : " (" + FormatTags(tags) + ")",
+                     ", since ", TimeAndAge(group[i]->since, now_us),
                      crashes.empty() ? "" : "; recently ", crashes),
         crashes.empty() ? Paint::kNone : Paint::kWarning);
   }
