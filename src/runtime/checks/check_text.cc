@@ -30,10 +30,11 @@ std::string PublicNameOf(const CheckTarget& check, size_t bytes_max) {
 
 std::string MaskOutput(const CheckTarget& check, std::string_view output) {
   std::string text(output);
+  const size_t secret_from = check.server.is_set() ? 0 : check.text.find('?');
   if (check.kind == CheckTarget::Kind::kExec) {
     text = WithoutArguments(output, check.text);
-  } else if (const size_t query = check.text.find('?'); query != std::string::npos) {
-    text = WithoutArguments(output, "GET " + check.text.substr(query));
+  } else if (secret_from != std::string::npos) {
+    text = WithoutArguments(output, "GET " + check.text.substr(secret_from));
   }
   absl::StripAsciiWhitespace(&text);
   return model::Truncate(text, model::CheckFailure::kOutputBytesMax);

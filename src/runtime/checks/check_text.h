@@ -14,8 +14,7 @@ namespace muster::runtime {
 // more than `bytes_max` bytes, only its kind remains.
 std::string PublicNameOf(const CheckTarget& check, size_t bytes_max = 60);
 
-// Masks the arguments of a command, or the query string of an HTTP check, in the output of `check`,
-// which is not a list.
+// Masks those same parts in the output of `check`, which is not a list.
 std::string MaskOutput(const CheckTarget& check, std::string_view output);
 
 }  // namespace muster::runtime

@@ -121,7 +121,8 @@ class CheckOutputTest(RackTest):
         host = self.rack.add("--check-output=local")
         url, command = f"http:/echo?token={MARK}", f"exec:ls --password={MARK}"
         checks = {"url": url, "command": command, "missing": f"exec:/no/program {MARK}",
-                  "full": f"http://127.0.0.1:8080/echo?token={MARK}", "list": ["tcp", url]}
+                  "full": f"http://127.0.0.1:8080/echo?token={MARK}", "list": ["tcp", url],
+                  "path": f"http://127.0.0.1:8080/echo/{MARK}"}
         checked.configure(host, *(service(name, 8080, check) for name, check in checks.items()))
         checked.set_fault(host, "cannot serve ")
         checked.serve(host, 8080)
