@@ -88,7 +88,10 @@ Error ExplainHttpStatus(const CheckTarget& target, int status) {
 
 Error WithTimeLimit(const CheckTarget& target, const Error& cause) {
   const std::string remedy = "if the check needs more time, raise " + target.Option("timeout");
-  if (cause.ok()) return {errors::kCheckFailed, "the health check timed out", remedy};
+  if (cause.ok()) {
+    return {errors::kCheckFailed, "the health check timed out",
+            "check whether the application hangs or is overloaded; " + remedy};
+  }
   return cause.WithRemedy(cause.remedy + "; " + remedy);
 }
 
