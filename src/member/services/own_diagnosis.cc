@@ -86,21 +86,24 @@ void OwnServices::LogStatus(Own* own) const {
   runtime::LogLine line;
   line.Add("event", absl::StrCat("service.", kStatusNames[static_cast<size_t>(own->order.status)]))
       .Add("service", own->order.key().ToString());
-  if (own->order.status != ServiceStatus::kDown) return runtime::LogInfo(line.text());
+  const bool is_down = own->order.status == ServiceStatus::kDown;
+  own->is_logged_as_planned = is_down && LevelOfFailure(*own) == runtime::LogLevel::kInfo;
+  if (!is_down) return runtime::LogInfo(line.text());
   line.Add("reason", own->order.reason);
   AddDiagnosis(*own, &line);
   own->logs_next_body = true;
   runtime::Log(LevelOfFailure(*own), line.text());
 }
 
-void OwnServices::LogExpiredStart(const Own& own) const {
+void OwnServices::LogBroken(Own* own, std::string_view detail) const {
+  own->is_logged_as_planned = false;
   runtime::LogLine line;
   line.Add("event", "service.broken")
-      .Add("service", own.order.key().ToString())
-      .Add("reason", own.order.reason)
-      .Add("detail", "it has not come up within its start period")
-      .Add("start_period", FormatDuration(own.order.start_period));
-  const CheckFailure failure = ReportOf(own.order.key(), own).failure;
+      .Add("service", own->order.key().ToString())
+      .Add("reason", own->order.reason)
+      .Add("detail", detail)
+      .Add("start_period", FormatDuration(own->order.start_period));
+  const CheckFailure failure = ReportOf(own->order.key(), *own).failure;
   if (!failure.cause.empty()) line.Add("note", failure.cause);
   if (!failure.advice.empty()) line.Add("try", failure.advice);
   if (!failure.output.empty()) line.Add("output", runtime::PlainLine(failure.output));

@@ -102,7 +102,9 @@ void OwnServices::NotePhases() {
   for (auto& [key, own] : services_) {
     const Phase phase = own.life.phase(DowntimeOf(key));
     own.has_drained |= phase == Phase::kDraining || phase == Phase::kStopped;
-    if (phase == Phase::kBroken) own.failures.MarkAsOutage();
+    if (phase != Phase::kBroken) continue;
+    own.failures.MarkAsOutage();
+    if (own.is_logged_as_planned) LogBroken(&own, "it is still down after a planned stop");
   }
 }
 
@@ -121,7 +123,9 @@ void OwnServices::HandleTimer() {
     auto& [key, own] = *it;
     const bool was_starting = own.life.phase(DowntimeOf(key)) == Phase::kStarting;
     own.life.Run(now);
-    if (was_starting && own.life.phase() == Phase::kBroken) LogExpiredStart(own);
+    if (was_starting && own.life.phase() == Phase::kBroken) {
+      LogBroken(&own, "it has not come up within its start period");
+    }
     if (now < ExpiryOf(own)) {
       ++it;
       continue;

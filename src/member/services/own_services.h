@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -119,7 +120,8 @@ class OwnServices {
     TimePoint checked_at;
     std::string holder_check;  // the check that its holder runs, if the holder has named it
     FailureNotes failures;
-    bool logs_next_body = false;  // its status was logged before the HTTP body had arrived
+    bool is_logged_as_planned = false;  // no warning has reported that it is down
+    bool logs_next_body = false;        // its status was logged before the HTTP body had arrived
     // Set from the end of its maintenance until the next result: the reason for which it drained.
     std::optional<std::string> drain_until_checked;
     Lifecycle life;
@@ -174,7 +176,7 @@ class OwnServices {
   void NoteResult(Own* own) const;
   void HandleBody(const Key& key, const std::string& body);
   void LogStatus(Own* own) const;
-  void LogExpiredStart(const Own& own) const;
+  void LogBroken(Own* own, std::string_view detail) const;
   runtime::LogLevel LevelOfFailure(const Own& own) const;
   void AddDiagnosis(const Own& own, runtime::LogLine* line) const;
   // Why a service is down, beyond its reason. No error: nothing more is known.

@@ -118,6 +118,15 @@ class PlannedWorkTest(RackTest):
         for each in hosts:
             expect_no_failure_or_warning(each)
 
+    def test_an_instance_that_is_still_down_after_maintenance_gets_a_warning(self):
+        host, = self.rack.start(1)
+        host.ask("PUT", "/v1/services/db:1", {"status": "up"})
+        host.succeeds("maintenance db")
+        host.ask("PUT", "/v1/services/db:1", {"status": "down", "reason": "no disk"})
+        until(lambda: "level=info event=service.down service=db:1" in host.log())
+        host.succeeds("maintenance db --end")
+        until(lambda: "level=warning event=service.broken service=db:1" in host.log())
+
     def test_since_includes_what_began_earlier_and_still_lasts(self):
         host, = self.rack.start(1)
         for name, statuses in ("db", "up down"), ("cache", "up down up"), ("quiet", "up"):
