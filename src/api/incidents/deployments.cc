@@ -45,22 +45,24 @@ std::string DescribeTagChanges(const StringMap& before, const StringMap& after) 
   return absl::StrJoin(changes, ", ");
 }
 
-// `phrase` is followed by the duration.
+// The duration stands between `phrase` and `ending`.
 Incident DeploymentOf(const Deployments::Instance& before, const Deployments::Instance& after,
-                      const std::string& phrase, int64_t begin_us, int64_t end_us) {
+                      int64_t begin_us, int64_t end_us, const std::string& phrase,
+                      const std::string& ending = "") {
   Incident incident;
   incident.begin_us = begin_us;
   incident.end_us = end_us;
   incident.end = Incident::End::kKnown;
   incident.is_planned = true;
   incident.members = {before.label};
-  incident.what = phrase + " " + LengthText(end_us - begin_us);
+  incident.what = phrase + " " + LengthText(end_us - begin_us) + ending;
   incident.why = DescribeTagChanges(before.tags, after.tags);
   return incident;
 }
 
-std::string ReplacedBy(const Deployments::Instance& successor) {
-  return "was replaced by " + successor.label.substr(0, successor.label.find(' ')) + " in";
+// The history cannot tell whether another port is a successor, so its text states only the order.
+std::string NameAndPortOf(const Deployments::Instance& instance) {
+  return instance.label.substr(0, instance.label.find(' '));
 }
 
 }  // namespace
@@ -74,8 +76,8 @@ std::optional<Incident> Deployments::NoteStop(Stop stop) {
     if (successor.id != old.id && successor.tags != old.tags &&
         old.since_us - successor.since_us < kOverlapMaxUs &&
         (!up_since || successor.since_us - up_since.mapped() > kAgeGapMinUs)) {
-      return DeploymentOf(old, successor, ReplacedBy(successor),
-                          std::min(successor.since_us, old.since_us), stop.at_us);
+      return DeploymentOf(old, successor, successor.since_us, stop.at_us, "stopped",
+                          " after " + NameAndPortOf(successor) + " came up");
     }
   }
   const std::string id = old.id;
@@ -100,13 +102,16 @@ std::optional<Incident> Deployments::NoteUp(const Instance& instance,
   }
   if (stop == stops_.end()) {
     if (!drained || drained->tags == instance.tags) return std::nullopt;
-    return DeploymentOf(*drained, instance, "was updated in", drained->since_us, now_us);
+    return DeploymentOf(*drained, instance, drained->since_us, now_us, "was updated in");
   }
   const Instance before = stops_.extract(stop).mapped().instance;
-  const std::string phrase = before.id != instance.id                   ? ReplacedBy(instance)
-                             : now_us - before.since_us < kRestartMaxUs ? "restarted in"
-                                                                        : "was stopped for";
-  return DeploymentOf(before, instance, phrase, before.since_us, now_us);
+  if (before.id != instance.id) {
+    return DeploymentOf(before, instance, before.since_us, now_us,
+                        "stopped, and " + NameAndPortOf(instance) + " came up", " later");
+  }
+  const bool is_restart = now_us - before.since_us < kRestartMaxUs;
+  return DeploymentOf(before, instance, before.since_us, now_us,
+                      is_restart ? "restarted in" : "was stopped for");
 }
 
 std::vector<Deployments::Stop> Deployments::TakeStop(const std::string& id) {

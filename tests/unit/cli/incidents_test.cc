@@ -116,8 +116,8 @@ TEST_F(DeploymentIncidents, ASuccessorOnAnotherPortCanStartBeforeOrAfterTheStop)
   Stop(200, 81, "2");
   Change(203, 82, "3", "up", "");
   EXPECT_EQ(Found(),
-            "100+5: web:80 on n1 was replaced by web:81 in 5s (v=1 to v=2)\n"
-            "200+3: web:81 on n1 was replaced by web:82 in 3s (v=2 to v=3)\n");
+            "100+5: web:80 on n1 stopped 5s after web:81 came up (v=1 to v=2)\n"
+            "200+3: web:81 on n1 stopped, and web:82 came up 3s later (v=2 to v=3)\n");
 }
 
 TEST_F(DeploymentIncidents, InstancesThatStartedTogetherDoNotReplaceEachOther) {
