@@ -23,13 +23,6 @@ bool IsUnreachable(const core::MemberView& member) {
          (reason == wire::Reason::kHostUnreachable || reason == wire::Reason::kNoAnswer);
 }
 
-std::string CommonCauseOf(size_t members) {
-  if (members < 2) return "";
-  return absl::StrCat(members,
-                      " members became unreachable together, so the cause may be a network "
-                      "partition or a shared outage");
-}
-
 std::string ListFirstProblems(std::span<const std::string> names, size_t total) {
   const size_t shown = std::min(names.size(), kProblemsNamed);
   return absl::StrCat(absl::StrJoin(names.first(shown), ", "),
@@ -39,10 +32,10 @@ std::string ListFirstProblems(std::span<const std::string> names, size_t total) 
 }  // namespace
 
 FailedMembers::FailedMembers(const Backend& backend) {
-  for (size_t i = 0; i < backend.size(); ++i) {
+  for (size_t i = 0; i < backend.size() && examined_ < kExaminedMax; ++i) {
     const core::MemberView member = backend.view(i);
     if (member.state != wire::State::kFailed) continue;
-    if (++count_ <= kNamesMax) names_.push_back(backend.DisplayName(i));
+    if (++examined_ <= kNamesMax) names_.push_back(backend.DisplayName(i));
     if (IsUnreachable(member)) unreachable_since_.push_back(member.since());
   }
   std::ranges::sort(names_);
@@ -52,6 +45,13 @@ FailedMembers::FailedMembers(const Backend& backend) {
 size_t FailedMembers::CountUnreachableAround(TimePoint time) const {
   return static_cast<size_t>(std::ranges::upper_bound(unreachable_since_, time + kFailedTogether) -
                              std::ranges::lower_bound(unreachable_since_, time - kFailedTogether));
+}
+
+std::string FailedMembers::CommonCauseOf(size_t members) const {
+  if (members < 2) return "";
+  return absl::StrCat(members, examined_ == kExaminedMax ? " or more" : "",
+                      " members became unreachable together, so the cause may be a network "
+                      "partition or a shared outage");
 }
 
 std::string FailedMembers::DescribeCommonCause(const core::MemberView& member) const {
@@ -68,16 +68,16 @@ std::string FailedMembers::DescribeCommonCause() const {
 }
 
 std::optional<FaultAnswer> DescribeFailedMembers(const Backend& backend, const StatusView& status) {
-  if (status.count(wire::State::kFailed) == 0 || status.own.is_isolated) return std::nullopt;
+  const size_t count = status.count(wire::State::kFailed);
+  if (count == 0 || status.own.is_isolated) return std::nullopt;
   const FailedMembers failed(backend);
-  if (failed.count() == 0) return std::nullopt;
+  if (failed.names().empty()) return std::nullopt;
   const std::string cause = failed.DescribeCommonCause();
-  const size_t total = failed.count() + status.up() + status.count(wire::State::kAway);
-  return FaultAnswer{
-      absl::StrCat(failed.count(), " of ", total, " members ", failed.count() == 1 ? "has" : "have",
-                   " failed: ", ListFirstProblems(failed.names(), failed.count()),
-                   cause.empty() ? "" : "; ", cause),
-      "muster why " + failed.names().front()};
+  const size_t total = count + status.up() + status.count(wire::State::kAway);
+  return FaultAnswer{absl::StrCat(count, " of ", total, " members ", count == 1 ? "has" : "have",
+                                  " failed: ", ListFirstProblems(failed.names(), count),
+                                  cause.empty() ? "" : "; ", cause),
+                     "muster why " + failed.names().front()};
 }
 
 std::optional<FaultAnswer> DescribeBrokenServices(const Backend& backend) {
@@ -94,11 +94,11 @@ std::optional<FaultAnswer> DescribeBrokenServices(const Backend& backend) {
       if (count > 0) parts.push_back(absl::StrCat(count, " ", what));
     };
     add(model::Problem::kBroken, "broken");
-    add(model::Problem::kCrashLoop, "going down repeatedly");
-    if (parts.empty() && up > 0) continue;  // the failed member is the problem
+    const bool is_looping = problems[static_cast<size_t>(model::Problem::kCrashLoop)] > 0;
+    if (parts.empty() && !is_looping && up > 0) continue;  // the failed member is the problem
     add(model::Problem::kLost, "lost");
-    (up == 0 ? down : degraded)
-        .emplace_back(name, absl::StrCat(name, " (", absl::StrJoin(parts, ", "), ", ", up, " up)"));
+    parts.push_back(absl::StrCat(up, " up", is_looping ? "; it keeps going down" : ""));
+    (up == 0 ? down : degraded).emplace_back(name, name + " (" + absl::StrJoin(parts, ", ") + ")");
   }
   down.insert(down.end(), degraded.begin(), degraded.end());
   if (down.empty()) return std::nullopt;

@@ -13,13 +13,14 @@
 
 namespace muster::api {
 
+// Examines only the first kExaminedMax of them, because the status and the metrics are polled.
 class FailedMembers {
  public:
   static constexpr size_t kNamesMax = 10;
+  static constexpr size_t kExaminedMax = 1000;
 
   explicit FailedMembers(const Backend& backend);
 
-  size_t count() const { return count_; }
   const std::vector<std::string>& names() const { return names_; }  // at most kNamesMax, sorted
   // If other members became unreachable together with `member`, a clause that says so.
   std::string DescribeCommonCause(const core::MemberView& member) const;
@@ -28,8 +29,9 @@ class FailedMembers {
 
  private:
   size_t CountUnreachableAround(TimePoint time) const;
+  std::string CommonCauseOf(size_t members) const;
 
-  size_t count_ = 0;
+  size_t examined_ = 0;
   std::vector<std::string> names_;
   std::vector<TimePoint> unreachable_since_;  // sorted
 };

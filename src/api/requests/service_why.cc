@@ -134,8 +134,9 @@ void AddCheckReport(const Backend& backend, const CheckReport& report, InstanceW
     row->checked_by = "process";
     if (report.check.empty()) {
       row->note =
-          "It has no health check that the agent knows of. The process that registered it sets its "
-          "status, so it can stay up while it hangs.";
+          "It has no health check in the agent. Unless the process that registered it checks it, "
+          "as "
+          "'muster run' does, it can stay up while it hangs.";
     }
   } else if (report.checker == CheckReport::Checker::kNobody) {
     row->checked_by = "nobody";
