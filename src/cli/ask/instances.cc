@@ -46,9 +46,11 @@ Result<Answer<api::ServicesAnswer>> AskForInstances(Context& context, api::Strin
                                                     const std::vector<std::string>& tags,
                                                     std::optional<Duration> timeout) {
   const std::string path = WithQuery(kServicesPath, std::move(parameters), tags);
-  auto all =
-      Ask<api::ServicesAnswer>(context, "GET", WithQuery(path, {{"lost", "1"}}), {}, timeout);
-  return IsRejectedAsNew(all) ? Ask<api::ServicesAnswer>(context, "GET", path, {}, timeout) : all;
+  return context.output.WithoutWarnings([&] {
+    auto all =
+        Ask<api::ServicesAnswer>(context, "GET", WithQuery(path, {{"lost", "1"}}), {}, timeout);
+    return IsRejectedAsNew(all) ? Ask<api::ServicesAnswer>(context, "GET", path, {}, timeout) : all;
+  });
 }
 
 }  // namespace muster::cli

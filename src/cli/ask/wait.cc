@@ -247,7 +247,7 @@ Failure ExplainMissingInstances(Context& context, const Condition& condition,
     failure.fact += "; " + LabelOf(missing[i]) + " is " + StateOf(missing[i]);
   }
   if (missing.size() > kShown) {
-    failure.fact += "; " + std::to_string(missing.size() - kShown) + " more are not up";
+    failure.fact += "; and " + std::to_string(missing.size() - kShown) + " more";
   }
   failure.remedy = (HasFailed(missing[0]) ? "" : "use a longer --timeout, or run: ") +
                    ("muster why " + NameAndPort(missing[0]));

@@ -124,6 +124,11 @@ void PrintServicesOfMember(Context& context, const api::WhyAnswer& why) {
 void PrintVerdict(Context& context, const api::WhyAnswer& why) {
   Output& output = context.output;
   output.DataLine(TerminalSafe(why.cause));
+  if (!IsUp(why.status) && !why.since.empty()) {
+    output.DataLine(TerminalSafe("Its status has been " + why.status + " since " +
+                                 DateAndTime(why.since) + " UTC (" +
+                                 FormatAgo(why.since, context.clock.UnixMicros()) + ")."));
+  }
   if (!why.advice.empty()) output.DataLine("Try: " + TerminalSafe(why.advice));
   PrintServicesOfMember(context, why);
   if (!why.verdicts.empty()) output.Data("\n" + Verdicts(why).Render(output));

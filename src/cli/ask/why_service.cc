@@ -1,6 +1,7 @@
 // `muster why SERVICE`
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "src/api/schema/incidents.h"
 #include "src/api/schema/service_why.h"
 #include "src/cli/ask/instances.h"
 #include "src/cli/common/service_names.h"
@@ -98,10 +100,11 @@ std::string RenderGroup(const InstanceGroup& group, int64_t now_us, const Output
     return each->crashes.value_or(0) >= model::Condition::kCrashLoop;
   });
   Table table;
-  table.AddField("Phase",
-                 (first.status == "up" ? "healthy" : StateOf(first)) +
-                     (is_looping ? "; it keeps going down" : ""),
-                 HasFailed(first) || is_looping ? Paint::kBad : Paint::kNone);
+  const char* const if_up = is_looping ? "up for now" : "healthy";
+  table.AddField(
+      "Phase",
+      (first.status == "up" ? if_up : StateOf(first)) + (is_looping ? "; it keeps going down" : ""),
+      HasFailed(first) || is_looping ? Paint::kBad : Paint::kNone);
   AddInstanceRows(group, now_us, output.is_wide(), &table);
   if (first.check) {
     const bool is_by_agent = first.checked_by == "agent";
@@ -127,13 +130,37 @@ void PrintServiceWhy(Output& output, const api::ServiceWhyAnswer& why, int64_t n
   }
 }
 
+// They show when a crash loop began, and whether a deployment came before it.
+void PrintRecentIncidents(Context& context, const std::string& service) {
+  constexpr size_t kShown = 5;
+  const auto all = context.output.WithoutWarnings(
+      [&] { return Ask<api::IncidentsAnswer>(context, "GET", "/v1/incidents?since=1h"); });
+  if (!all.ok()) {
+    return context.output.Talk("warning: " + TerminalSafe(all.failure().Summary()));
+  }
+  std::vector<api::IncidentAnswer> own = all->incidents;
+  std::erase_if(own,
+                [&](const auto& each) { return std::ranges::count(each.services, service) == 0; });
+  if (own.empty()) return;
+  Table table;
+  const char* title = "History";
+  for (const api::IncidentAnswer& each : std::span(own).last(std::min(own.size(), kShown))) {
+    table.AddField(std::exchange(title, ""),
+                   TimeAndAge(each.began, context.clock.UnixMicros()) + ": " + each.summary,
+                   each.failure ? Paint::kBad : Paint::kNone);
+  }
+  context.output.Data("\n" + table.Render(context.output));
+}
+
 }  // namespace
 
 Outcome ExplainService(Context& context, const std::string& name) {
   const auto why = Ask<api::ServiceWhyAnswer>(context, "GET", ServicePath(name) + "/why");
   if (!why.ok()) return why.failure();
-  PrintAnswer(context.output, why->body, why->service,
-              [&] { PrintServiceWhy(context.output, *why, context.clock.UnixMicros()); });
+  PrintAnswer(context.output, why->body, why->service, [&] {
+    PrintServiceWhy(context.output, *why, context.clock.UnixMicros());
+    PrintRecentIncidents(context, why->service);
+  });
   return ExitCode::kOk;
 }
 

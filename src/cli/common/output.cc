@@ -180,7 +180,7 @@ void Output::Detail(std::string_view line) {
 }
 
 void Output::Warn(std::string_view warning) {
-  if (warning == last_warning_) return;
+  if (mutes_warnings_ || warning == last_warning_) return;
   last_warning_ = warning;
   if (!warning.empty()) Talk("warning: " + TerminalSafe(warning));
 }

@@ -68,6 +68,13 @@ class Output {
   void Detail(std::string_view line);    // only with --verbose
   // Prints "warning: ..." unless it is empty or the same as before. Not with --quiet.
   void Warn(std::string_view warning);
+  // Runs `request` without its warnings, which would repeat those of the command's main request.
+  auto WithoutWarnings(const auto& request) {
+    mutes_warnings_ = true;
+    auto result = request();
+    mutes_warnings_ = false;
+    return result;
+  }
   // Prints the failure, even with --quiet. Returns its exit code.
   ExitCode Fail(const Failure& failure);
 
@@ -82,6 +89,7 @@ class Output {
   Terminal terminal_;
   Writer writer_;
   std::string last_warning_;
+  bool mutes_warnings_ = false;
   bool color_ = false;
   bool data_written_ = true;
 };

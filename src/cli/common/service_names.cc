@@ -18,7 +18,8 @@ std::string NameAndPort(const api::ServiceAnswer& instance) {
 std::string SuggestService(Context& context, const std::string& name) {
   if (name.empty() || name.find_first_of("*?[,") != std::string::npos) return "";
   const std::string path = ServicePath(name.substr(0, name.find(':'))) + "/why?local=1";
-  const Result<api::Response> response = Call(context, "GET", path, {}, kAsideTimeout);
+  const Result<api::Response> response =
+      context.output.WithoutWarnings([&] { return Call(context, "GET", path, {}, kAsideTimeout); });
   if (response.ok() || !response.failure().Is(errors::kNoSuchService)) return "";
   return response.failure().remedy;
 }

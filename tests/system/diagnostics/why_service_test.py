@@ -17,7 +17,8 @@ SINCE = r"since \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC \(\S+ ago\)"
 
 def groups(host, name):
     """The paragraphs of `muster why`, each on one line."""
-    return [" ".join(each.split()) for each in host.run(f"why {name}")[1].split("\n\n")[1:]]
+    return [" ".join(each.split()) for each in host.run(f"why {name}")[1].split("\n\n")
+            if each.startswith("Phase")]
 
 
 class WhyServiceTest(RackTest):
@@ -87,7 +88,7 @@ class WhyServiceTest(RackTest):
                              f"{owner.program} --agent={asker.socket} wait --for 'service=job>=1' "
                              f"--timeout={DEADLINE}s; exit 3")[0] == 3
             asker.says("why job", 0, "broken: the application failed with exit code 3")
-        asker.says("why job", 0, "it keeps going down", "crashed 3 times")
+        asker.says("why job", 0, "it keeps going down", "crashed 3 times", "went down 3 times")
         asker.says("history job", 0, "job:1 on n2 went down 3 times")
         assert asker.said.count("went down") == 1, asker.said
 
