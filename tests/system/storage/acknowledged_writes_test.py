@@ -36,7 +36,8 @@ CHANGES = {
 OTHERS = """DELETE /v1/members/{name}, POST /v1/members/{name}/ping, PUT /v1/self/away,
     POST /v1/join, POST /v1/leave, POST /v1/reload, POST /v1/restart, POST /v1/reachability,
     POST /v1/doctor, DELETE /v1/presence/{name}, POST /v1/keys, POST /v1/queries,
-    POST /v1/queries/{name}/answer, POST /v1/services/{name}/retire"""
+    POST /v1/queries/{name}/answer, POST /v1/services/{name}/retire,
+    PUT /v1/services/{name}/check"""
 
 
 def prepare(host):

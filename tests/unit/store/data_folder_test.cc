@@ -58,9 +58,9 @@ TEST_F(DataFolderTest, AFolderThatOthersCanChangeIsRefused) {
                         {0755, 7, ""},
                         {0755, 0, ""},
                         {01777, 0, "--data-dir /d/muster"},
-                        {0777, 7, "run: chmod go-w /d"},
-                        {0770, 0, "run: chmod go-w /d"},
-                        {0702, 7, "run: chmod go-w /d"},
+                        {0777, 7, "chmod go-w /d"},
+                        {0770, 0, "chmod go-w /d"},
+                        {0702, 7, "chmod go-w /d"},
                         {0700, 8, "run: chown 7 /d"},
                         {01777, 8, "run: chown 7 /d"}};
   for (const Case& each : cases) {
@@ -92,7 +92,7 @@ TEST_F(DataFolderTest, ASecondHolderIsRefusedWithThePid) {
 TEST_F(DataFolderTest, ACommandInARemedyCanBeTyped) {
   struct stat info {};
   info.st_mode = S_IFDIR | 0777;
-  EXPECT_EQ(Error::Of(CheckDataFolder("/my data", info, 0)).remedy, "run: chmod go-w '/my data'");
+  EXPECT_EQ(Error::Of(CheckDataFolder("/my data", info, 0)).remedy, "chmod go-w '/my data'");
 }
 
 TEST_F(DataFolderTest, TheLockEndsWithItsHolder) {
