@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/model/check_report.h"
 
@@ -68,7 +69,7 @@ std::string StartOfBody(std::string_view response) {
   bool is_chunked = false;
   for (std::string line; !(line = TakeHttpLine(&response)).empty();) {
     absl::AsciiStrToLower(&line);
-    is_chunked |= line.starts_with("transfer-encoding:") && line.find("chunked") != line.npos;
+    is_chunked |= line.starts_with("transfer-encoding:") && absl::StrContains(line, "chunked");
   }
   std::string body = is_chunked ? JoinChunks(response) : std::string(response);
   absl::StripAsciiWhitespace(&body);

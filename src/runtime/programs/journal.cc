@@ -16,8 +16,8 @@ bool IsStandardErrorTheJournal() {
 }
 
 std::string WithJournalPriority(std::string_view priority, std::string_view lines) {
-  static const bool kIsJournal = IsStandardErrorTheJournal();
-  if (!kIsJournal) return std::string(lines);
+  static const bool is_journal = IsStandardErrorTheJournal();
+  if (!is_journal) return std::string(lines);
   std::string text;
   for (const char c : lines) {
     if (text.empty() || text.back() == '\n') text += priority;
