@@ -7,6 +7,7 @@
 #include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/base/older_errors.h"
+#include "src/cli/common/command.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/error_codes.h"
 
