@@ -98,7 +98,7 @@ def finish(page):
         "dns-ttl": '"5s"', "data-dir": '"/var/lib/muster/other"', "record-ttl": '"2h"',
         "datastore-file": '"/etc/muster/d"', "event-history": "2000",
         "event-history-bytes": '"2MiB"', "log-level": '"debug"', "log-format": '"json"',
-        "log-file": '"/var/lib/muster/log"'}
+        "log-file": '"/var/lib/muster/log"', "check-output": '"local"'}
     with open(SETTINGS, encoding="utf-8") as file:
         listed = re.findall(r"- Flag: `--([a-z-]+).*?- To apply a change: (\w+)", file.read(),
                             re.DOTALL)
