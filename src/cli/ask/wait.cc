@@ -242,7 +242,7 @@ Failure ExplainMissingInstances(Context& context, const Condition& condition,
                                       "registers one when it first passes its health check)");
     return failure;
   }
-  std::ranges::stable_partition(missing, HasFailed);
+  std::stable_partition(missing.begin(), missing.end(), HasFailed);
   for (size_t i = 0; i < std::min(missing.size(), kShown); ++i) {
     failure.fact += "; " + LabelOf(missing[i]) + " is " + StateOf(missing[i]);
   }
