@@ -327,7 +327,7 @@ void PresenceKeeper::Purge(const HostId& id, Incarnation upto, Purged purged) {
 const store::PresenceStatus& PresenceKeeper::status() const {
   // The URL can change while the agent runs, with --datastore-file.
   if (store_ != nullptr) status_.url = store_->shown();
-  const TimePoint next = plan_.next_refresh();
+  const TimePoint next = plan_.next_refresh(options_.driver->now());
   status_.next_refresh = store_ == nullptr || next.is_never() ? TimePoint() : next;
   return status_;
 }

@@ -43,7 +43,7 @@ class PresencePlan {
   TimePoint next() const;
   bool IsLookDue(TimePoint now) const { return !looking_ && next_look_ <= now; }
   bool IsRefreshDue(TimePoint now) const { return !refreshing_ && next_refresh_ <= now; }
-  TimePoint next_refresh() const { return next_refresh_; }
+  TimePoint next_refresh(TimePoint now) const { return refreshing_ ? now : next_refresh_; }
 
   // An operation begins. No other of its kind is due until it has ended.
   void LookStarted();

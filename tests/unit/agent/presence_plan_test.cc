@@ -73,6 +73,7 @@ struct PlanPlayer {
       if (!plan.IsRefreshDue(now)) continue;
       plan.RefreshStarted();
       EXPECT_FALSE(plan.IsRefreshDue(now));
+      EXPECT_EQ(plan.next_refresh(now), now) << "the status has a time during a write, too";
       refreshes.push_back(now);
       does_store_work ? plan.RefreshDone(now, known) : plan.RefreshFailed(now);
     }
