@@ -1,12 +1,9 @@
 #include "src/member/common/folder_writer.h"
 
 #include <poll.h>
-#include <pthread.h>
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <atomic>
-#include <ctime>
 
 #include "absl/strings/str_split.h"
 #include "src/base/error_codes.h"
@@ -37,41 +34,25 @@ void FolderWriter::Write(File file, Job write, Done done) {
   Run(std::move(write), end, RankOf(file));
 }
 
-struct FolderWriter::Awaited {
-  // The CPU time of the job's thread. It stands still while the disk hangs, but not while a large
-  // file is read.
-  int64_t ProgressNs() const {
-    timespec used{};
-    if (has_begun) clock_gettime(clock, &used);
-    return int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
-  }
-
-  clockid_t clock = 0;  // valid once the job has begun
-  std::atomic<bool> has_begun = false;
-  std::atomic<bool> has_ended = false;
-};
-
 bool FolderWriter::AwaitJob(std::function<void()> work) {
   if (!wait_limit_ms_) {
     work();
     return true;
   }
-  const bool is_behind_hang = awaited_ != nullptr && !awaited_->has_ended;
-  awaited_ = std::make_shared<Awaited>();
-  const auto run = [job = awaited_, work = std::move(work)] {
-    pthread_getcpuclockid(pthread_self(), &job->clock);
-    job->has_begun = true;
+  const bool is_behind_hang = has_await_ended_ != nullptr && !*has_await_ended_;
+  has_await_ended_ = std::make_shared<std::atomic<bool>>(false);
+  const auto run = [has_ended = has_await_ended_, work = std::move(work)] {
     work();
-    job->has_ended = true;
+    *has_ended = true;
   };
   worker_.Push(
       run, [] {}, runtime::Worker::kUrgent);
   if (is_behind_hang) return false;
   const Duration patience = Duration::Millis(static_cast<int64_t>(*wait_limit_ms_));
   TimePoint moved = runtime::MonotonicNow();
-  for (int64_t progress = 0; !awaited_->has_ended; poll(nullptr, 0, 1)) {
-    const int64_t before = std::exchange(progress, awaited_->ProgressNs());
-    if (progress != before) moved = runtime::MonotonicNow();
+  for (Duration used; !*has_await_ended_; poll(nullptr, 0, 1)) {
+    const Duration before = std::exchange(used, worker_.cpu_time());
+    if (used != before) moved = runtime::MonotonicNow();
     if (runtime::MonotonicNow() - moved > patience) return false;
   }
   return true;
@@ -162,7 +143,13 @@ void FolderWriter::FinishRound(int rounds) {
 }
 
 void FolderWriter::WaitForDisk() {
-  patience_.Start(patience_ms_, [this] { std::exchange(flushed_, nullptr)(false); });
+  patience_.Start(patience_ms_, [this, before = worker_.cpu_time()] {
+    // A large file can take longer than the timeout to encode. A thread that waits for a hung disk
+    // may wake up now and then, but uses almost no CPU time.
+    const Duration busy = Duration::Millis(static_cast<int64_t>(patience_ms_)) / 20;
+    if (worker_.cpu_time() - before > busy) return WaitForDisk();
+    std::exchange(flushed_, nullptr)(false);
+  });
 }
 
 // ---- KeptFile ----

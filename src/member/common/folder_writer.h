@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -91,7 +92,7 @@ class FolderWriter {
   // for one piece at a time, so that a long list does not block the event loop.
   void SetUnfinished(File file, bool is_unfinished) { is_unfinished_[file] = is_unfinished; }
   // Writes all pending changes before a restart or shutdown. `flushed` runs later on the loop,
-  // unless another Flush() begins first. `clean` is false if a job took longer than `patience_ms`.
+  // unless another Flush() begins first. `clean` is false if a job was blocked for `patience_ms`.
   // The caller must then not wait for the event loop to exit, because the stuck job keeps it
   // running.
   void Flush(std::function<void(bool clean)> flushed, uint64_t patience_ms = kPatienceMs);
@@ -103,7 +104,6 @@ class FolderWriter {
     uint64_t until_ms;
     Done done;  // null after the callback has run
   };
-  struct Awaited;
   static runtime::Worker::Rank RankOf(File file);
   bool AwaitJob(std::function<void()> work);
   void Hurry(const std::shared_ptr<Saver>& saver, int rounds);
@@ -119,7 +119,7 @@ class FolderWriter {
   std::array<std::function<void()>, kFiles> hurry_;
   std::array<bool, kFiles> is_unfinished_ = {};
   std::optional<uint64_t> wait_limit_ms_;
-  std::shared_ptr<Awaited> awaited_;  // the progress of the job that Await() started last
+  std::shared_ptr<std::atomic<bool>> has_await_ended_;  // for the job that Await() started last
   uint64_t flushes_ = 0;
   std::function<void(bool clean)> flushed_;
   uint64_t patience_ms_ = kPatienceMs;  // the per-job timeout of the last Flush()

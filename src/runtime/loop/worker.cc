@@ -1,5 +1,8 @@
 #include "src/runtime/loop/worker.h"
 
+#include <pthread.h>
+
+#include <ctime>
 #include <utility>
 
 #include "src/base/check.h"
@@ -41,6 +44,13 @@ void Worker::Push(std::function<void()> work, std::function<void()> done, Rank r
   // No thread could be created. Run this job on the event loop; the next Push() tries again.
   thread_.reset();
   RunNext(rank);
+}
+
+Duration Worker::cpu_time() const {
+  clockid_t clock = 0;
+  timespec used{};
+  if (thread_ && pthread_getcpuclockid(*thread_, &clock) == 0) clock_gettime(clock, &used);
+  return Duration::Seconds(used.tv_sec) + Duration::Micros(used.tv_nsec / 1000);
 }
 
 void Worker::Serve() {

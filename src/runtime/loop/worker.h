@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "src/base/time.h"
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/loop/thread_owner.h"
 
@@ -35,6 +36,8 @@ class Worker {
   // callbacks run in the order in which their jobs finished.
   void Push(std::function<void()> work, std::function<void()> done, Rank rank = kNormal);
   bool is_idle() const { return open_jobs_ == 0; }
+  // The CPU time that the worker's thread has used. It does not grow while a job is blocked.
+  Duration cpu_time() const;
 
   // Runs the queued kUrgent jobs from within the current job. A long job should call this
   // periodically, so that it does not delay urgent ones. It does nothing unless called from a

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <future>
 #include <optional>
 #include <string>
@@ -60,6 +61,14 @@ TEST_F(FolderWriterTest, AHungDiskBlocksNeitherTheThreadPoolNorShutdown) {
   disk.set_value();
   EXPECT_TRUE(Flush(loop_, folder_));
   EXPECT_EQ(open, 0);
+}
+
+TEST_F(FolderWriterTest, AFlushDoesNotMistakeALongComputationForAHungDisk) {
+  constexpr clock_t kWork = CLOCKS_PER_SEC * 3 / 2;  // longer than the timeout
+  folder_.Run([] {
+    for (const clock_t start = clock(); clock() - start < kWork;) continue;
+  });
+  EXPECT_TRUE(Flush(loop_, folder_, FolderWriter::kPatienceMs));
 }
 
 TEST_F(FolderWriterTest, AwaitTimesOutOnHungJobsWhichLaterFinishInOrder) {
