@@ -1,5 +1,6 @@
 #include "src/agent/agent.h"
 
+#include <fcntl.h>
 #include <glog/logging.h>
 #include <malloc.h>
 
@@ -28,6 +29,7 @@
 #include "src/runtime/programs/child.h"
 #include "src/runtime/programs/descriptor_limit.h"
 #include "src/runtime/programs/descriptors.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
 namespace {
@@ -95,8 +97,9 @@ ExitCode CheckAndRun(const Config& config) {
   const ExitCode exit_code = agent->Run();
   if (exit_code == ExitCode::kOk && member::HasLockWatcher(settings.data_dir)) {
     FlushLog();
-    agent.reset();  // releases the lock
-    member::AwaitLockWatchers(settings.data_dir);
+    store::Descriptor lock(fcntl(agent->lock_fd(), F_DUPFD_CLOEXEC, 0));
+    agent.reset();
+    member::ReleaseLockToWatchers(settings.data_dir, std::move(lock));
   }
   return exit_code;
 }

@@ -53,6 +53,8 @@ class RunningAgent : private Lifecycle::Steps {
   ExitCode Run();
   // Stops the agent with this exit code. Later calls do nothing.
   void Stop(ExitCode exit_code) { lifecycle_.Stop(exit_code); }
+  // The descriptor that holds the lock on the data directory.
+  int lock_fd() { return member_.identity().folder.lock_fd(); }
 
  private:
   absl::Status OpenFolder();

@@ -24,7 +24,8 @@ class LockWatch {
 
 // Whether a LockWatch exists for this data directory, in any process.
 bool HasLockWatcher(const std::string& data_directory);
-// Blocks until the watchers have had time to exit, but for little more than a second.
-void AwaitLockWatchers(const std::string& data_directory);
+// Releases `lock`, the last descriptor that holds the lock, and gives the watchers up to a second to
+// exit. This may end the process with exit code 0, instead of returning.
+void ReleaseLockToWatchers(const std::string& data_directory, store::Descriptor lock);
 
 }  // namespace muster::member

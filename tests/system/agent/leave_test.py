@@ -1,6 +1,7 @@
 """A graceful stop delivers the events that the agent has accepted, or warns."""
 
 import shlex
+import shutil
 
 from tests.harness import timing
 from tests.harness.machine import children, write
@@ -71,9 +72,9 @@ class LeaveTest(RackTest):
     @timing.test(limit=0.1)
     def test_leave_succeeds_in_a_container_that_stops_with_the_agent(self):
         host = self.rack.add()
-        for _ in range(5):
+        for wrapper in [[]] * 4 + [["timeout", "999"]]:
             container, enter = self.start_container(host, "wait $!")
-            self.assertEqual(host.spawn(*enter, *host.command("leave")).wait(DEADLINE), 0)
+            self.assertEqual(host.spawn(*enter, *wrapper, *host.command("leave")).wait(DEADLINE), 0)
             self.assertEqual(container.wait(DEADLINE), 0)
 
     def test_a_script_in_a_container_that_keeps_running_continues_after_the_agent_exits(self):
@@ -83,6 +84,17 @@ class LeaveTest(RackTest):
         for job in "sleep 999; exit", "exec timeout 999 tail -f /dev/null", "exec perl -e sleep":
             _, enter = self.start_container(host, f"echo $! >{pid_file}; {job}")
             self.assertEqual(host.spawn(*enter, "sh", "-c", script).wait(DEADLINE), 0, job)
+
+    def test_a_script_can_overwrite_the_program_after_a_leave_in_a_container(self):
+        host = self.rack.add()
+        original, host.program = host.program, f"{self.rack.folder}/own-muster"
+        shutil.copy(original, host.program)
+        script = f"{shlex.join(host.command('leave'))} && : >>{host.program}"
+        for _ in range(3):
+            container, enter = self.start_container(host, "wait $!; sleep 999")
+            self.assertEqual(host.spawn(*enter, "sh", "-c", script).wait(DEADLINE), 0)
+            container.kill()
+            container.wait(DEADLINE)
 
     def test_an_agent_can_start_right_after_a_leave_in_a_container(self):
         # A datastore that does not respond delays the exit.
