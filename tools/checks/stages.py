@@ -2,7 +2,8 @@
 
 import dataclasses
 
-_REST = "-quick,-burst,-scale"
+_REST = "-quick,-compat"
+_BENCH = "-burst,-scale"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -15,7 +16,7 @@ class Bazel:
     @property
     def takes_patterns(self) -> bool:
         """Whether the user's target patterns replace its tests. A script suite always runs."""
-        return self.tags in ("", "quick", _REST, "unit", "e2e", "sweeps", "bench")
+        return self.tags in ("", "quick", _REST, "unit", "e2e", "sweeps", _BENCH)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -24,6 +25,7 @@ class Script:
     command: str
     uses_program: bool = True
     only_with: str = ""  # a program that it needs, and that tools/setup cannot install
+    overlaps: bool = False  # it mostly waits, so the following stages need not wait for it
 
 
 @dataclasses.dataclass(frozen=True)
@@ -86,9 +88,9 @@ STAGES = {
     "build": Stage("builds the program with only the packages that the demo installs",
                    Bazel(targets="//:muster", command="build"), "build"),
     "bench": Stage("the benchmarks build, and their short forms run",
-                   Bazel("bench", "//bench/...", "test")),
-    "rest": Stage("'bazel test //...', without the stages quick, burst and scale",
-                  Bazel(_REST, command="test")),
+                   Bazel(_BENCH, "//bench/...", "test")),
+    "rest": Stage("'bazel test //...', without //bench and the stages quick and compat",
+                  Bazel(_REST, "//... -//bench/...", "test")),
     "threads": Stage("real agents, the runtime and the library under the thread sanitizer", Bazel(
         targets="//tests/system:basics //tests/unit/embed //tests/unit/runtime", command=_THREADS)),
     "checked": Stage("tests and fuzzer inputs under the address and undefined-behaviour sanitizers",
@@ -98,11 +100,11 @@ STAGES = {
     "layers": Stage("each included header belongs to a declared dependency",
                     Bazel(targets="//src/...", command="build --config=layers")),
     "manual": Stage("each command of the manual runs as written, on clean hosts (needs root)",
-                    Script("tests/manual/run")),
+                    Script("tests/manual/run", overlaps=True)),
     "package": Stage("the Debian packages on clean hosts (needs root)",
-                     Script("tools/debian/test")),
+                     Script("tools/debian/test", overlaps=True)),
     "supervisors": Stage("muster run under systemd and supervisord (needs root)",
-                         Script("tests/system/deploy/supervisors")),
+                         Script("tests/system/deploy/supervisors", overlaps=True)),
     "bazel": Stage("Muster as a dependency of another workspace",
                    Script("tools/bazel/test Bazel4Test")),
     "modules": Stage("Bazel 7 and 9, and Muster as a module (only with micromamba)",
@@ -139,9 +141,9 @@ STAGES = {
 # `build` and `quick` run before the other stages install their packages, so that CI notices a
 # package that a new user would lack.
 GROUPS = {
-    "all": "lint build quick rest layers threads checked sanitized manual package supervisors "
-           "bazel editor",
-    "release": "long-sweeps long-threads long-checked long-sanitized packaged long-stacks "
-               "long-clients conda power-cuts burst scale fuzz files modules artifacts",
+    "all": "lint build quick rest editor layers package manual supervisors compat sanitized",
+    "release": "bench long-sweeps threads long-threads checked long-checked long-sanitized "
+               "packaged long-stacks long-clients conda power-cuts burst scale fuzz files bazel "
+               "modules artifacts",
     "tidy": "lint clang-tidy editor",
 }
