@@ -16,7 +16,8 @@
 namespace muster::runtime {
 namespace {
 
-// A certificate is one SEQUENCE: the byte 0x30, the number of length bytes, the length, the rest.
+// Checks that `der` is exactly one DER SEQUENCE: the tag 0x30, the number of length bytes, the
+// length, and that many bytes of content.
 bool IsWholeDer(std::string_view der) {
   if (der.size() < 5 || der[0] != 0x30) return false;
   const size_t length_bytes = static_cast<uint8_t>(der[1]) ^ 0x80U;
@@ -68,7 +69,7 @@ bool HasPemCertificates(std::string_view text) {
 }
 
 absl::StatusOr<std::string> ReadCaFile(const std::string& path) {
-  // Without O_NONBLOCK, a pipe would wait for its writer.
+  // Without O_NONBLOCK, opening a FIFO would block until it has a writer.
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
   if (fd < 0) return FileError(errno, path).At("cannot read " + path);
   absl::StatusOr<std::string> text = ReadOpenCaFile(fd, path);

@@ -38,7 +38,7 @@ const char* PlaceOfPort(AddressOf owner) {
   return owner == AddressOf::kUrl ? "the URL" : "the service definition";
 }
 
-// No connection to an address that this host does not have.
+// Explains a failed connection to an address that is not assigned to this host.
 Error ForeignAddress(const Address& where, AddressOf owner) {
   if (owner != AddressOf::kHost) {
     return {
@@ -54,7 +54,8 @@ Error ForeignAddress(const Address& where, AddressOf owner) {
                        "connections from inside")};
 }
 
-// Servers differ in how they turn down plain HTTP on a port for TLS.
+// Prefixes `remedy` with a hint to use https, because servers reject plain HTTP on a TLS port in
+// many different ways.
 std::string TlsOr(const CheckTarget& target, const char* remedy) {
   return absl::StrCat(
       target.has_tls ? "" : "if the port needs TLS, change http to https; otherwise ", remedy);
@@ -124,12 +125,12 @@ Error ExplainSystemError(const CheckTarget& target, const Address& where, Addres
 
 Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local,
                         AddressOf owner) {
-  // The listeners of this host say nothing about a container or another host.
+  // The local socket table does not cover a service in a container or on another host.
   if (!is_local && owner != AddressOf::kHost) return {};
   const std::vector<Address> found = listeners.On(where.port());
   if (!listeners.is_complete || AnyTakes(found, where)) return {};
   const auto outward = std::ranges::find(found, false, &Address::is_loopback);
-  // A NAT can lead to another namespace, or to any address of this one but the loopback.
+  // NAT may forward the port to another network namespace, or to any non-loopback address here.
   if (!is_local && (found.empty() || outward != found.end())) return {};
   if (found.empty()) {
     return {errors::kNoListener, absl::StrCat("no process is listening on TCP port ", where.port()),
@@ -159,7 +160,8 @@ Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_l
   }
   if (!is_local) return ForeignAddress(where, owner);
   std::erase_if(found, [&](const Address& each) { return each.is_v4() != where.is_v4(); });
-  // The table does not show IPV6_V6ONLY.
+  // The kernel's socket table does not show IPV6_V6ONLY, so assume that it is set if only an IPv6
+  // listener could have accepted an IPv4 connection.
   if (!AnyTakes(found, where))
     return ListensElsewhere(Address().WithPort(where.port()), where, true, owner);
   return {

@@ -16,10 +16,12 @@ constexpr std::string_view kShellsOwn[] = {
     "pwd",  "readonly", "read",   "set",   "source", "test",    "time", "trap",
     "true", "type",     "ulimit", "umask", "unset",  "until",   "wait", "while"};
 
-// A shorter word is part of an argument by chance.
+// Shorter words of the output are hidden only on an exact match, because they often occur inside an
+// argument by chance.
 constexpr size_t kPartBytesMin = 4;
 
-// Removes the first word of a command, with its quotes. Empty: an operator or the end comes first.
+// Removes the first shell word from `*text`, and returns it with its quotes. The result is empty if
+// the text is empty or begins with an operator.
 std::string_view TakeShellWord(std::string_view* text) {
   text->remove_prefix(std::min(text->find_first_not_of(" \t"), text->size()));
   size_t end = 0;
@@ -43,7 +45,7 @@ bool IsWordByte(char c) {
   return absl::ascii_isalnum(byte) || byte >= 0x80;
 }
 
-// The text in pieces: its words, and what stands between them.
+// Splits the text into words and the separators between them.
 std::vector<std::string_view> PiecesOfText(std::string_view text) {
   std::vector<std::string_view> pieces;
   while (!text.empty()) {
@@ -55,7 +57,7 @@ std::vector<std::string_view> PiecesOfText(std::string_view text) {
   return pieces;
 }
 
-// All but the program: as it is written, and as programs get it.
+// Returns the command without its program name twice: as written, and with its quoting removed.
 std::string ArgumentsOfCommand(std::string_view command) {
   std::string written(command);
   if (const std::string_view program = ProgramOfCommand(command); !program.empty()) {
@@ -72,11 +74,12 @@ std::string_view ProgramOfCommand(std::string_view command) {
   std::string_view word = TakeShellWord(&command);
   bool has_variable = false;
   while (word == "exec" || SetsVariable(word)) {
-    if (word.find_first_of("\\`({") != std::string_view::npos) return {};  // the word may go on
+    // With an escape or a substitution, the assignment may extend beyond this word.
+    if (word.find_first_of("\\`({") != std::string_view::npos) return {};
     has_variable = has_variable || word != "exec";
     word = TakeShellWord(&command);
   }
-  // It can be the rest of a password that lacks its quotes.
+  // After an assignment, the word may be the rest of an unquoted password that contains a space.
   if (has_variable && !word.starts_with('/')) return {};
   const bool is_plain = word.find_first_of("$`*?[~\\'\"(){}!#") == std::string_view::npos;
   const bool is_redirection = command.starts_with('>') || command.starts_with('<');
@@ -93,10 +96,10 @@ std::string WithoutArguments(std::string_view output, std::string_view command) 
   const std::string arguments = ArgumentsOfCommand(command);
   const std::vector<std::string_view> words = PiecesOfText(arguments);
   std::string shown;
-  size_t gap = std::string::npos;  // where the last word began, if it was left out
+  size_t gap = std::string::npos;  // the offset in `shown` of the current "...", if there is one
   for (const std::string_view piece : PiecesOfText(output)) {
     const bool is_word = IsWordByte(piece[0]);
-    // A program can quote a part, such as the password in -pPASSWORD.
+    // Match substrings too, because a program may print only the password from -pPASSWORD.
     const bool is_argument =
         is_word && (piece.size() < kPartBytesMin ? std::ranges::count(words, piece) > 0
                                                  : arguments.find(piece) != std::string_view::npos);

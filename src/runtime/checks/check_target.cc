@@ -29,12 +29,12 @@ constexpr std::string_view kTcpPort = "tcp:";
 constexpr size_t kHostNameBytesMax = 253;
 constexpr size_t kQuotedBytesMax = 100;
 
-// Blanks and control characters would break the request.
+// Spaces and control characters would corrupt the HTTP request line.
 bool FitsRequestLine(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
 }
 
-// 0 unless the text has only digits, and is at most `max`.
+// Parses a decimal number. Returns 0 if it has other characters than digits, or exceeds `max`.
 int NumberUpTo(int max, const std::string& text) {
   int number = 0;
   const bool has_only_digits = text.find_first_not_of("0123456789") == std::string::npos;
@@ -49,7 +49,7 @@ std::string QuotedSetting(std::string_view text) {
 
 bool IsHostName(std::string_view name) {
   if (name.ends_with('.')) name.remove_suffix(1);
-  // The resolver would take 127.1 or 0x7f000001 for an address.
+  // Reject names such as 127.1 and 0x7f000001, which the resolver would parse as IP addresses.
   in_addr ip{};
   const std::string_view last = name.substr(name.rfind('.') + 1);
   return name.size() <= kHostNameBytesMax && !name.starts_with('.') &&
@@ -85,7 +85,7 @@ std::optional<WebHost> ReadWebHost(std::string_view written, uint16_t default_po
   return host;
 }
 
-// `rest` follows the scheme and its colon. Returns the remedy if it is wrong, or null.
+// Parses the text after "http:" or "https:". Returns null on success, or else a suggested fix.
 const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
   if (!rest.starts_with('/')) {
     return "write a path or a full URL, such as http:/health or http://localhost:8080/health";
@@ -113,7 +113,7 @@ const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
   return nullptr;
 }
 
-// Returns the remedy if the text is wrong, or null.
+// Parses one health check. Returns null on success, or else a suggested fix.
 const char* ReadCheckText(std::string_view text, CheckTarget* target) {
   if (text == "tcp") return nullptr;
   if (text == "none") {
@@ -341,7 +341,8 @@ absl::Status CheckReach(const CheckTarget& target, const Address& service_ip) {
             ", or a URL with localhost or one of these addresses, and put the name in check_host");
   }
   const Address ip = server.address.WithPort(0);
-  // Linux takes 0.0.0.0 for the loopback. Each of the last two says yes if it cannot tell.
+  // Linux connects 0.0.0.0 to the loopback interface. IsLocalIp() and HostHas() each return true if
+  // their lookup fails, so both must agree.
   if (ip.is_loopback() || ip.is_unspecified() || ip == service_ip.WithPort(0) ||
       (IsLocalIp(ip) && HostHas(ip))) {
     return absl::OkStatus();

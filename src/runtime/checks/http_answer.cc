@@ -12,7 +12,7 @@ namespace muster::runtime {
 namespace {
 
 constexpr std::string_view kHttp1 = "HTTP/1.";
-// "HTTP/1.1 200" is enough of an answer.
+// The length of "HTTP/1.1 200", which is all that is needed to determine the result.
 constexpr size_t kStatusBytes = 12;
 
 CheckResult NotHttp() { return {CheckResult::Kind::kNotHttp, "the answer is not HTTP"}; }
@@ -53,7 +53,7 @@ std::optional<CheckResult> HttpAnswer::Add(std::string_view bytes) {
       return CheckResult{CheckResult::Kind::kHttpStatus, absl::StrCat("HTTP status ", status),
                          status};
     }
-    // Answers such as "103 Early Hints" come before the real one (RFC 9110, 15.2).
+    // Skip interim responses, such as "103 Early Hints" (RFC 9110, 15.2).
     const size_t end = unread_.find("\r\n\r\n");
     if (end == std::string::npos) return std::nullopt;
     unread_.erase(0, end + 4);

@@ -13,7 +13,7 @@
 namespace muster::runtime {
 namespace {
 
-// Of one name. Each gets an equal share of the time to connect.
+// The most addresses to try for one host name. Each gets an equal share of the timeout to connect.
 constexpr size_t kAddressesMax = 4;
 
 std::vector<Address> LoopbackAddresses(uint16_t port) {
@@ -39,7 +39,8 @@ void HttpProbe::Start(const Address& service, Duration timeout, Done done) {
   done_ = std::move(done);
   service_ = {service.IpToString(), true, service, service.ToString()};
   timeout_ = timeout;
-  // The addresses of a host change, and older versions have stored checks without this rule.
+  // Validate the target on each attempt, because the host's addresses can change, and older
+  // versions saved health checks without validating it.
   if (target_.source == CheckSource::kApi) {
     if (const absl::Status reach = CheckReach(target_, service); !reach.ok()) {
       return Finish({.kind = CheckResult::Kind::kOther,
@@ -56,7 +57,7 @@ void HttpProbe::Start(const Address& service, Duration timeout, Done done) {
 
 void HttpProbe::LookUp() {
   step_ = Step::kLookUp;
-  // A slow name server gets one question at a time, and its answer serves a later try.
+  // Keep at most one DNS lookup in flight. If it is slow, a later attempt uses its result.
   if (std::exchange(is_looking_up_, true)) return;
   PeerTarget server;
   server.host = target_.server.name;
@@ -87,7 +88,7 @@ void HttpProbe::DialNext() {
       if (!port_.has_connected()) port_.Stop();
     });
   }
-  // `limit_` ends the try before the probe's own limit does.
+  // The port probe gets twice the timeout, so that `limit_` always expires first.
   const auto handle = [this](const CheckResult& result) { HandlePort(result); };
   if (target_.has_tls) return port_.Open(loop_, where, timeout_ * 2, handle);
   port_.Start(loop_, where, Request(), timeout_ * 2, handle, &drain_);
@@ -103,7 +104,7 @@ void HttpProbe::HandlePort(const CheckResult& result) {
     close(socket);
   }
   if (aborted_ || port_.has_connected()) return Finish(result);
-  // A further address may fail only because this host lacks its IP version.
+  // Report the first address's error, because the others may fail only for lack of IPv4 or IPv6.
   if (dialed_ == 1) {
     first_failure_ = result.kind == CheckResult::Kind::kOther ? TimeOut() : result;
     first_failure_.dialed = addresses_[0];
@@ -140,7 +141,7 @@ CheckResult HttpProbe::TimeOut() const {
   return result;
 }
 
-// A caller of the API must not read other servers through the agent, such as an admin port.
+// API clients must not use a health check to read from other servers, such as an admin port.
 bool HttpProbe::MayKeepBody() const {
   if (target_.source != CheckSource::kApi) return true;
   const Address& server = addresses_[dialed_ - 1];

@@ -48,8 +48,9 @@ void ResponseDrain::CloseWithin(uint64_t delay_ms) {
   const uint64_t until_ms = limit_.now_ms() + std::min(delay_ms, kTimeMaxMs);
   limit_.Start(std::min(delay_ms, kDrainTickMs), [this, until_ms, seen = bytes_] {
     if (limit_.now_ms() >= until_ms) return Close();
-    // A server that ignores "Connection: close" waits for the next request, and may serve nobody
-    // else meanwhile. One that is only slow can still send the rest.
+    // Half-close an idle connection, because a server that ignores "Connection: close" waits for
+    // another request, and may block other clients meanwhile. A slow server can still send the
+    // rest.
     if (bytes_ == seen) {
       SendLastBytes(socket_, std::exchange(response_.close_notify, {}));
       shutdown(socket_, SHUT_WR);
@@ -75,7 +76,7 @@ void ResponseDrain::Keep(std::string_view received) {
 void ResponseDrain::DeliverBody() {
   const BodyHandler handler = std::exchange(on_body_, nullptr);
   if (!handler) return;
-  // The TLS session can still hold a part of the record with the status line.
+  // The TLS session may still buffer the rest of the record that contained the status line.
   if (response_.decrypt) response_.start += response_.decrypt("");
   handler(StartOfBody(response_.start));
 }

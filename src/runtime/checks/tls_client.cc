@@ -71,7 +71,7 @@ CheckResult InvalidCertificate(const char* fault, const char* remedy) {
   return TlsFailure("the certificate is not valid", fault, remedy);
 }
 
-// `faults` has bits of gnutls_certificate_status_t.
+// `faults` is a bit mask of gnutls_certificate_status_t values.
 CheckResult CertificateFailure(unsigned faults, const CheckTarget& target, const WebHost& host) {
   if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
     return TlsFailure(
@@ -148,7 +148,7 @@ CheckResult SessionFailure(gnutls_session_t session, const CheckTarget& target, 
       "sends; if it has no TLS, change https to http");
 }
 
-// Repeats `step` after a signal, a warning, or a message that only GnuTLS needs.
+// Retries `step` after a signal, a warning alert, or an internal message such as a session ticket.
 template <typename Step>
 ssize_t Completed(Step step) {
   while (true) {
@@ -165,7 +165,7 @@ CheckResult SendAndRead(gnutls_session_t session, const CheckTarget& target,
   while (!request.empty()) {
     const ssize_t sent =
         Completed([&] { return gnutls_record_send(session, request.data(), request.size()); });
-    if (sent < 0) break;  // the read finds the server's alert
+    if (sent < 0) break;  // the read below reports the server's alert
     request.remove_prefix(static_cast<size_t>(sent));
   }
   std::array<char, 256> buffer;
@@ -203,7 +203,8 @@ struct TlsSession {
     });
   }
 
-  // Encrypts the alert without sending it, because servers abort their response when they get it.
+  // Returns the encrypted close_notify alert instead of sending it, because servers abort their
+  // response when they receive it.
   std::string CloseNotify() {
     gnutls_bye(handle, GNUTLS_SHUT_WR);
     return std::exchange(output, {});
@@ -217,7 +218,7 @@ struct TlsSession {
       const size_t unread = input.size();
       const ssize_t size = gnutls_record_recv(handle, buffer.data(), buffer.size());
       if (size > 0) text.append(buffer.data(), static_cast<size_t>(size));
-      // A message that only GnuTLS needs, such as a session ticket, also gives GNUTLS_E_AGAIN.
+      // An internal message, such as a session ticket, also causes GNUTLS_E_AGAIN.
       if (size <= 0 && (size != GNUTLS_E_AGAIN || input.size() == unread)) return text;
     }
   }
@@ -258,7 +259,8 @@ CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
     return TlsFailure("the check cannot use TLS", "this host has no libgnutls.so.30",
                       "install the package libgnutls30; then restart the agent, or 'muster run'");
   }
-  // The certificates of a system take megabytes, and a twentieth of a second to parse.
+  // Health checks share parsed CA certificates, because the system's trust store needs megabytes of
+  // memory, and about 50 ms to parse.
   struct CaCache {
     std::mutex lock;
     std::map<std::string, std::weak_ptr<const Trust>> by_version;
@@ -293,11 +295,11 @@ CheckResult RequestOverTls(int socket, const CheckTarget& target, const WebHost&
     return CannotSetUpTls();
   }
   gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, owner->trust->credentials);
-  // SNI takes names, not addresses.
+  // SNI does not allow IP addresses.
   if (!host.is_ip) gnutls_server_name_set(session, GNUTLS_NAME_DNS, name.data(), name.size());
   if (target.is_insecure) IgnoreKeyUsage(session);
   if (!target.is_insecure) gnutls_session_set_verify_cert2(session, wanted.data(), 2, 0);
-  fcntl(socket, F_SETFL, 0);  // it blocks from now on
+  fcntl(socket, F_SETFL, 0);  // switch to blocking mode
   gnutls_transport_set_int2(session, socket, socket);
   const ssize_t end = Completed([&] { return gnutls_handshake(session); });
   if (end == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {

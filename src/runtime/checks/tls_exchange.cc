@@ -18,11 +18,11 @@
 namespace muster::runtime {
 namespace {
 
-// As many threads as there have been jobs at one time. They never end, because GnuTLS 3.7 keeps
-// the memory of each thread that has used it.
+// A thread pool that grows to the peak number of concurrent jobs. Its threads never exit, because
+// GnuTLS 3.7 does not free the memory of a thread that has used it.
 class TlsThreads {
  public:
-  // Returns an errno if the job needs a new thread and gets none.
+  // Returns 0, or an errno if the job needs a new thread that cannot be created.
   static int Run(std::function<void()> job) {
     static auto* const self = new TlsThreads;
     const std::lock_guard held(self->lock_);
@@ -68,13 +68,13 @@ CheckResult CaFileHangs() {
 
 }  // namespace
 
-// What the loop shares with the thread.
+// The state that the event loop shares with the worker thread.
 struct TlsExchange::Job {
   enum class Step : uint8_t { kFile, kLibrary, kHandshake, kRequest };
 
   ~Job() { close(socket); }
 
-  // False: the loop no longer waits for this job.
+  // Records the current step. Returns false if the event loop has abandoned this job.
   bool Begin(Step next) {
     const std::lock_guard held(lock);
     step = next;
@@ -103,10 +103,10 @@ struct TlsExchange::Job {
   CheckTarget target;
   WebHost host;
   std::string request;
-  std::shared_ptr<const Trust> trust;  // the thread's, until it ends
-  OpenResponse response;               // the same
+  std::shared_ptr<const Trust> trust;  // owned by the worker thread until the job ends
+  OpenResponse response;               // likewise
 
-  std::mutex lock;  // for all that follows
+  std::mutex lock;  // guards the fields below
   Step step = Step::kFile;
   uv_async_t* has_ended = nullptr;
   CheckResult result;
@@ -146,7 +146,8 @@ void TlsExchange::Start(int socket, const CheckTarget& target, const WebHost& ho
 void TlsExchange::Stop() {
   shutdown(job_->socket, SHUT_RDWR);
   std::unique_lock held(job_->lock);
-  // Nothing can end the wait for a file. All other steps end soon now.
+  // The shutdown ends all other steps soon, but a blocked read of the CA file cannot be
+  // interrupted, so that job is abandoned.
   if (job_->step != Job::Step::kFile) return;
   job_->has_ended = nullptr;
   held.unlock();
