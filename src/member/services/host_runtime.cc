@@ -49,7 +49,7 @@ class LoopRuntime final : public HostRuntime {
         loop_, std::move(target), where, every, std::move(done)));
   }
 
-  // Many services can go down in one iteration of the loop, so they share one scan.
+  // Caches the scan for one loop iteration, because many services can go down at the same time.
   const runtime::Listeners& CurrentListeners() override {
     const uint64_t now_ms = uv_now(loop_);
     if (std::exchange(scanned_ms_, now_ms) != now_ms) listeners_ = runtime::Listeners::OfThisHost();

@@ -46,7 +46,7 @@ void Lifecycle::End(TimePoint now, bool announces_stop, Downtime downtime) {
   if (is_planned && !has_reported_crash) return Stop();
   phase_ = Phase::kBroken;
   is_overdue_ = false;
-  // For other holders, disconnecting is the documented way to deregister.
+  // If a client does not announce its stops, a disconnect is a normal deregistration.
   if (!announces_stop && !has_reported_crash) return;
   Count(now, Outage::kCrash);
   crashed_at_ = now;
@@ -86,7 +86,7 @@ Phase Lifecycle::phase(Downtime downtime) const {
 
 model::Condition Lifecycle::condition(Downtime downtime) const {
   model::Condition condition = {.phase = phase(downtime), .is_overdue = is_overdue_};
-  // One failed health check is an ordinary outage.
+  // A single outage that only the health check detected is not reported as a crash.
   if (crashes_ == 1 && inferred_crashes_ == 1) return condition;
   condition.crashes =
       static_cast<uint8_t>(std::min<int64_t>(crashes_, model::Condition::kCrashesMax));

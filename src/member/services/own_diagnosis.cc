@@ -37,7 +37,7 @@ void OwnServices::NoteResult(Own* own) const {
   own->checked_at = host_->Now();
   if (own->result->is_well()) return;
   CheckFailure& failure = own->failures.Fail(host_->Now(), own->order.reason);
-  // The previous HTTP body stays until the next one arrives.
+  // Only the output of a command is stored here. An HTTP body arrives later, in HandleBody().
   const runtime::CheckTarget& check = own->check->target().parts()[own->result->part];
   if (check.kind != runtime::CheckTarget::Kind::kExec) return;
   failure.output = runtime::MaskOutput(check, own->result->output);
@@ -74,7 +74,7 @@ void OwnServices::HandleBody(const Key& key, const std::string& body) {
   return absl::OkStatus();
 }
 
-// A planned stop is no warning, and neither is the start that follows it.
+// A planned stop, and the start that follows it, are logged as information, not as warnings.
 runtime::LogLevel OwnServices::LevelOfFailure(const Own& own) const {
   const model::Phase phase = own.life.phase(DowntimeOf(own.order.key()));
   const bool is_planned =
@@ -111,7 +111,8 @@ void OwnServices::LogBroken(Own* own, std::string_view detail) const {
 }
 
 void OwnServices::AddDiagnosis(const Own& own, runtime::LogLine* line) const {
-  // Callers of the API can change a status at any rate, and know their own reasons.
+  // Skip a status that was set through the API: the client knows the cause, and could trigger this
+  // diagnosis at any rate.
   if (!own.result) return;
   const Error cause = FindCause(own);
   if (!cause.ok()) line->Add("cause", cause.code).Add("detail", cause.fact);
@@ -136,7 +137,8 @@ Error OwnServices::FindCause(const Own& own) const {
                 own.order.key().ToArguments() + "'"};
   }
 
-  // The caller checks it. Its program need not use TCP, so only a listener proves something.
+  // The status was set through the API. The service may not use TCP, so a missing listener is not a
+  // fault; report only a listener on the wrong address.
   Error fault = runtime::FindListenerFault(
       host_->CurrentListeners(), where, runtime::IsLocalIp(where),
       own.order.ip.is_set() ? runtime::AddressOf::kService : runtime::AddressOf::kHost);
@@ -147,10 +149,11 @@ std::vector<model::Finding> OwnServices::Examine() const {
   std::vector<DownService> named;
   const size_t total = services_.size();
   size_t down = 0;
-  std::vector<std::string> expected;  // those that are down as planned
+  std::vector<std::string> expected;  // instances whose downtime is planned
   for (const auto& [key, own] : services_) {
     if (own.order.status != ServiceStatus::kDown || own.is_unchecked()) continue;
-    // Other start periods do not count, because scripts run `doctor` to check a new release.
+    // An instance that is starting is excused only after `away`. Otherwise, it is reported, because
+    // scripts run `doctor` to verify a new release.
     const model::Phase phase = own.life.phase(DowntimeOf(key));
     if (phase == model::Phase::kStopped ||
         (phase == model::Phase::kStarting && own.life.is_returning())) {

@@ -25,7 +25,7 @@ void LogExpiredRegistration(const model::ServiceDirectory::Order& order) {
 }  // namespace
 
 Lifecycle::Downtime OwnServices::DowntimeOf(const Key& key) const {
-  // An instance that has ended before the host went away is not affected by that.
+  // The host's announced downtime does not apply to an instance that has already ended.
   if (is_away_ && !services_.at(key).is_gone()) return Lifecycle::Downtime::kAway;
   return maintenance_.Covers(key) ? Lifecycle::Downtime::kMaintenance : Lifecycle::Downtime::kNone;
 }
@@ -80,8 +80,8 @@ Service OwnServices::Publish(const Key& key, const Own& own) const {
     service.listing = model::Listing::kStays;
     return service;
   }
-  // The phase of an ended instance keeps the set from being sent as a patch, so it is published
-  // only if other members could not tell it from the reason.
+  // Publishing the phase of an ended instance forces the full service set to be sent instead of a
+  // patch, so omit the phase if other members can derive it from the reason.
   const std::optional<Phase> phase = service.condition.phase;
   const bool is_implied = phase == model::PhaseOfReason(service.reason, false) &&
                           phase == model::PhaseOfReason(service.reason, own.has_drained);
@@ -92,7 +92,8 @@ Service OwnServices::Publish(const Key& key, const Own& own) const {
 TimePoint OwnServices::ExpiryOf(const Own& own) const {
   if (own.life.has_crashed()) return own.life.crashed_at() + options_.forget_after;
   if (own.is_gone()) return own.since + ServiceTable::kDownFor;
-  // The application may have recovered while the agent was not running.
+  // An instance does not expire before its first health check, because it may have recovered while
+  // the agent was not running.
   const bool is_down = own.order.status == ServiceStatus::kDown && !own.is_unchecked();
   if (!is_down || own.order.deregister_after == Duration::Zero()) return TimePoint::Never();
   return own.since + own.order.deregister_after;

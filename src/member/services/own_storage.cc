@@ -1,4 +1,4 @@
-// The part of OwnServices that saves the instances, and restores those of the agent's last run.
+// The part of OwnServices that saves the instances, and restores them when the agent starts.
 
 #include <algorithm>
 #include <array>
@@ -26,7 +26,7 @@ using model::ServiceStatus;
 
 constexpr std::array<const char*, 3> kOwnerNames = {"config", "api", "program"};  // by Owner
 
-// The position of a name in its list; its size if it is not there.
+// Returns the index of `name` in `names`, or the size of `names` if it is not there.
 template <typename Names>
 size_t PositionOf(const std::string& name, const Names& names) {
   return static_cast<size_t>(std::find(names.begin(), names.end(), name) - names.begin());
@@ -77,7 +77,8 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
     was_away_ = was_away_ || (own.is_awaited && lifecycles.was_away);
   }
   AwaitHolders();
-  // The files must lose the former holders, or `muster restart` would list them as up again.
+  // Remove the registrations of the previous agent's clients from the saved files, or
+  // `muster restart` would restore them as up.
   if (!services_.empty() || !former_holders_.empty()) Changed(false);
 }
 
@@ -94,7 +95,7 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
   model::Json values = model::ToJson(entry);
   values.erase("weight");  // a saved weight is clamped, not rejected
   const absl::Status read = model::ReadServiceFields(values, model::CheckSource::kApi, &order);
-  // The config file describes its services itself.
+  // A service from the config file needs no validation, because its saved settings are not used.
   absl::Status valid = owner == static_cast<size_t>(Owner::kConfig)
                            ? absl::OkStatus()
                            : CheckOrder(order, runtime::CheckSource::kApi);
@@ -110,11 +111,11 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
     return;
   }
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
-  // A crash that has expired since would be announced and removed at once.
+  // Skip a crash that has expired, because it would be published and then removed immediately.
   if (entry.failed_us && FromSavedTime(*entry.failed_us) + options_.forget_after <= host_->Now()) {
     return;
   }
-  // A registration through the API says nothing about a service of the config file.
+  // If the config file now declares the service, discard its saved API registration.
   const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
   if (is_of_file && owner != static_cast<size_t>(Owner::kConfig)) return;
   if (is_configured && known->second.order.check != entry.check) return;
@@ -123,7 +124,7 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
   }
   if (valid.ok() && !is_configured) valid = MakeRoom();
   if (!valid.ok()) {
-    // Older versions must not find an extended one in their file.
+    // Preserve the rejected entry in services.json, unless older versions would misread it there.
     if (!entry.json.empty() && !entry.is_extended) unread_.push_back(entry.json);
     return LogDropped(key, ToStd(valid.message()));
   }
@@ -138,7 +139,7 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
   const bool is_known = status < kStatusNames.size() && (is_same_run || own.order.check.empty());
   SetStatus(&own, is_known ? static_cast<ServiceStatus>(status) : ServiceStatus::kDown,
             is_known ? entry.reason : kUnchecked);
-  // The saved time belongs to the saved status.
+  // The saved timestamp is valid only if the saved status was restored, too.
   const bool has_same_status = static_cast<size_t>(own.order.status) == status;
   own.since = has_same_status ? FromSavedTime(entry.since_us) : host_->Now();
   RestoreLife(entry, lifecycles, &own);
@@ -159,8 +160,8 @@ bool NeedsExtendedFile(const model::ServiceDirectory::Order& order, const model:
     life.End(FromSavedTime(*entry.failed_us), true, kNoDowntime);
     return life.Run(host_->Now());
   }
-  // A saved success does not end the start period, because a container cannot tell whether it was
-  // restarted together with the application.
+  // A saved successful health check does not end the start period, because an agent in a container
+  // cannot tell whether the application was restarted with it.
   const bool is_down = order.status == ServiceStatus::kDown;
   if (!is_down && !order.check.empty()) return;
   if (is_down && model::KindOfReason(order.reason) == model::ReasonKind::kNoResultYet) return;
@@ -185,7 +186,7 @@ SavedServices OwnServices::saved() const {
     const bool has_crashed = own.life.has_crashed();
     if (own.is_gone() && !has_crashed) continue;
     Order order = own.order;
-    // No agent may check an instance whose process is gone, because its port may get a new user.
+    // Save a crashed instance without its health check, because another process may reuse the port.
     if (has_crashed) {
       order.check.clear();
       order.check_options = {};
@@ -210,7 +211,8 @@ SavedServices OwnServices::saved() const {
     if (order.deregister_after != Duration::Zero()) {
       entry.deregister_after_ms = order.deregister_after.millis();
     }
-    // 0.1.0 rejects a whole file in which an entry has `failed_us`.
+    // Version 0.1.0 rejects the whole file if an entry has `failed_us`, so crashes are saved in the
+    // extended file.
     entry.is_extended = has_crashed || NeedsExtendedFile(order, values);
     saved.services.push_back(std::move(entry));
 

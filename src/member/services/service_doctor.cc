@@ -19,7 +19,7 @@ std::string FindingOf(const DownService& service) {
   return text;
 }
 
-// Each remedy once, after the services that it is for.
+// Lists each distinct fix once, as "for SERVICES: FIX".
 std::string RemediesOf(const std::vector<DownService>& named) {
   if (named.size() == 1) return named[0].cause.remedy;
   std::vector<std::string> parts;
