@@ -17,17 +17,17 @@
 #include "src/api/schema/queries.h"
 #include "src/base/status_macros.h"
 
-// Gives queries to the programs of this host, and takes their answers.
+// The routes that deliver queries to local applications, and accept their responses.
 
 namespace muster::api {
 namespace {
 
-// The queries that one program has not read yet. Each counts with its payload, and the overhead.
+// Limits the queries that a client has not read yet. Each counts as its payload plus the overhead.
 constexpr size_t kUnreadQueryBytesMax = size_t{4} << 20;
 constexpr size_t kUnreadQueryOverhead = 512;
 constexpr int64_t kExitCodeMax = 255;
 
-// The stream of one program. It is the taker of its names until the stream ends.
+// Streams queries to one client, which handles the matching query names until the stream ends.
 class QueryFeed : public LazyAnswer {
  public:
   QueryFeed(Context& context, const Call& call, Pattern name)
@@ -66,7 +66,7 @@ class QueryFeed : public LazyAnswer {
       bytes_ -= BytesOf(unread_.front());
       Queries::Incoming query = std::move(unread_.front());
       unread_.pop_front();
-      // The program must not begin work that nobody waits for.
+      // Skip an expired query, because its sender no longer waits for the response.
       if (query.until <= backend_.now()) continue;
       return DumpJson(ToJson(IncomingShape(backend_, std::move(query)))) + "\n";
     }
@@ -76,7 +76,7 @@ class QueryFeed : public LazyAnswer {
 
   const Backend& backend_;
   std::list<Queries::Incoming> unread_;
-  size_t bytes_ = 0;  // of `unread_`
+  size_t bytes_ = 0;  // the accounted size of `unread_`
   bool has_greeted_ = false;
   bool has_ended_ = false;
   Queries::Handle handle_;

@@ -13,7 +13,7 @@
 #include "src/base/status_macros.h"
 #include "src/wire/codec.h"
 
-// Asks each member how it is.
+// Collects the status of all members with a built-in query.
 
 namespace muster::api {
 namespace {
@@ -32,7 +32,8 @@ class StatusQuery : public QueryRun {
   void OnResult(const core::QueryResult& result) override {
     frame_.timed_out |= QueryResultName(result.status) == kQuerySilent;
   }
-  // Status and version are those at the beginning: the status says whether the member was asked.
+  // The status and version date from the start of the query, so the status shows whether the member
+  // was queried.
   Json RowJson(const Listed& listed, core::QueryResult result, TimePoint at) override {
     const core::MemberView& member = listed.member;
     MemberStatusRow row;
@@ -59,7 +60,7 @@ class StatusQuery : public QueryRun {
   }
   std::string rows_key() const override { return KeyOf(&ClusterStatusAnswer::members); }
 
-  // To the row, and to the sums.
+  // Copies a member's summary into `row`, and adds it to the cluster's totals.
   void Add(const MemberSummary& summary, TimePoint at, MemberStatusRow* row) {
     row->started =
         FormatTime(Duration::SaturatingSub(backend().ToUnixMicros(at), summary.uptime.micros()));

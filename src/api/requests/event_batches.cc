@@ -20,11 +20,13 @@
 namespace muster::api {
 namespace {
 
-// So long a batch waits for room in the cluster. It looks again after pauses that double.
+// How long a batch is retried while the cluster applies backpressure. The retries use exponential
+// backoff.
 constexpr Duration kRoomWithin = Duration::Seconds(2);
 constexpr Duration kFirstLookAfter = Duration::Millis(1);
 constexpr Duration kLooksAtLeastEvery = Duration::Millis(50);
-// An event is one value, and has five fields. A batch that is a little too long gets its own error.
+// Limits the JSON values in a request. An event has up to six; the limit allows twice as many, so
+// that a slightly oversized batch gets the more specific error about its number of events.
 constexpr size_t kBatchValuesMax = 12 * kBatchEventsMax;
 
 absl::StatusOr<Json> ReadBatch(const std::string& body) {
@@ -42,7 +44,7 @@ absl::StatusOr<Json> ReadBatch(const std::string& body) {
 // The events of a request, up to the first one that is invalid.
 struct BatchDrafts {
   std::vector<core::events::Draft> valid;
-  absl::Status mistake;  // of the event after them
+  absl::Status mistake;  // the error of the first invalid event, if there is one
 
   absl::Status Add(absl::StatusOr<BatchEvent> event) {
     if (!event.ok()) return event.status();

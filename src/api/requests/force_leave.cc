@@ -12,7 +12,8 @@
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 
-// DELETE /v1/members/{name}. A name or a pattern means dead members, if there are any.
+// DELETE /v1/members/{name}. A name or a pattern selects failed or departed members in preference
+// to live ones.
 
 namespace muster::api {
 namespace {
@@ -22,10 +23,10 @@ struct NameMatch {
   MemberReference shown;
 };
 
-// The members whose names match.
+// The members that match a name or a pattern, grouped by status.
 struct NameMatches {
   std::vector<NameMatch> live;
-  std::vector<NameMatch> failed;  // also those that are not back after a restart
+  std::vector<NameMatch> failed;  // includes members that are missing since this agent restarted
   std::vector<NameMatch> left;
 };
 
@@ -65,7 +66,8 @@ struct ForceLeaveAction {
     return forget && forget(id) ? absl::OkStatus() : backend.ForceLeave(id, prune, evict);
   }
 
-  // `meant` is not empty.
+  // Removes the members in `meant`, which must not be empty. `live` has the matching live member
+  // that stays, if there is one.
   Reply Run(const std::vector<NameMatch>& meant, const std::vector<NameMatch>& live = {}) const {
     std::vector<MemberReference> others;
     for (const NameMatch& member : meant) {

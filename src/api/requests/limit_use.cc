@@ -13,7 +13,7 @@ std::vector<LimitUse> LimitUses(const Context& context) {
   const Backend& backend = context.backend;
   const core::events::Stats events = backend.user_events()->stats();
   const StatusView status = backend.status();
-  // A host may use all of its slots. That is a problem only if some have long been down.
+  // Reaching the limit of instances is a problem only if some of them have been down for long.
   const size_t instances = backend.services()->CountOwn();
   const SharedServices listed = backend.services()->of(backend.self());
   const bool has_dead =

@@ -14,7 +14,8 @@
 namespace muster::api {
 namespace {
 
-// Writes one edition of a list. A step takes over a block, or looks at one member.
+// Builds a member list response incrementally. Each call reuses the cached JSON of one block of
+// members, or processes one member.
 class MemberListWork {
  public:
   MemberListWork(const Backend& backend, MemberFilter filter, std::shared_ptr<Roster> roster,
@@ -47,7 +48,7 @@ class MemberListWork {
 
  private:
   void Write(const Roster::Block& block) {
-    // The last member of a page is always written anew, because the cursor is made of it.
+    // Never reuse the block that ends a page, because the page's cursor is built from `last_`.
     const size_t room = filter_.limit() - writer_.count();
     const bool is_before_page = !filter_.IsAfterCursor(block.members.back().member);
     if (next_ == 0 && (is_before_page || writer_.Reuse(block.key, std::max<size_t>(room, 1) - 1))) {
@@ -77,13 +78,13 @@ class MemberListWork {
   MembersAnswer frame_;
   uint64_t frame_news_;
   size_t block_ = 0;
-  size_t next_ = 0;                         // in that block
-  const core::MemberView* last_ = nullptr;  // in the roster
+  size_t next_ = 0;                         // the next member in the current block
+  const core::MemberView* last_ = nullptr;  // the last member written; points into `roster_`
 };
 
 class MemberListEditor : public Editor {
  public:
-  // `is_whole`: the reader has asked for all, so each version is news.
+  // `is_whole` means that the request has no filter, so every new version wakes its long polls.
   MemberListEditor(const Backend& backend, std::shared_ptr<Rosters> rosters, MemberFilter filter,
                    bool is_whole)
       : backend_(backend),
@@ -113,7 +114,7 @@ class MemberListEditor : public Editor {
     last_->work = MemberListWork(backend_, filter_, roster, kept_, std::move(frame), frame_news_);
     return last_;
   }
-  // Even a short list keeps the whole roster.
+  // Includes a share of the full roster, which even a short list keeps in memory.
   size_t bytes() const override {
     const auto sharers = static_cast<size_t>(rosters_.use_count());
     return KeptBytes(*kept_, last_.get()) + backend_.size() * sizeof(Listed) / sharers;
@@ -126,7 +127,8 @@ class MemberListEditor : public Editor {
   bool is_whole_;
   std::shared_ptr<Pieces> kept_ = std::make_shared<Pieces>();
   std::shared_ptr<Edition> last_;
-  uint64_t roster_number_ = 0;  // these two are what `last_` is made of
+  // The inputs from which `last_` was built.
+  uint64_t roster_number_ = 0;
   uint64_t frame_news_ = 0;
 };
 

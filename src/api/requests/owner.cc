@@ -22,12 +22,12 @@
 #include "src/wire/level.h"
 #include "src/wire/zone.h"
 
-// The owner of a key by id, and its owners by name.
+// The routes that map a shard key to its owner (hashed by host id) or owners (hashed by name).
 
 namespace muster::api {
 namespace {
 
-// Why a member of an older version can name another owner. Empty if there is no such member.
+// Returns a warning if a live member runs a version that may choose a different owner, or else "".
 std::string WarnOfOlderMember(const Backend& backend) {
   for (size_t i = 0; i < backend.size(); ++i) {
     const core::MemberView member = backend.view(i);
@@ -39,7 +39,8 @@ std::string WarnOfOlderMember(const Backend& backend) {
   return "";
 }
 
-// Who can own a key: services if the filter has a name, otherwise members.
+// Iterates over the possible owners of a shard key: service instances if the filter names a
+// service, and otherwise members.
 class CandidateWalk {
  public:
   CandidateWalk(const Backend& backend, const ServiceFilter& filter)
@@ -47,7 +48,8 @@ class CandidateWalk {
     if (filter.has_name()) services_.emplace(backend);
   }
 
-  // Looks at the next one, and gives it to `add` if it is a candidate. False: there is none.
+  // Examines the next member or instance, and passes it to `add` if it is eligible. Returns false
+  // when none are left.
   template <typename Add>
   bool Step(const ServiceFilter& filter, Add add) {
     if (!services_) {
@@ -74,9 +76,9 @@ class CandidateWalk {
  private:
   const Backend& backend_;
   MemberWalk members_;
-  size_t next_ = 0;                      // of the members
-  std::optional<ServiceWalk> services_;  // instead of the members
-  bool has_own_address_ = false;         // one of the candidates
+  size_t next_ = 0;                      // the index of the next member
+  std::optional<ServiceWalk> services_;  // set if the candidates are service instances
+  bool has_own_address_ = false;         // whether any candidate has its own IP address
 };
 
 Address AddressOfServer(const Backend& backend, const model::Rendezvous::Candidate& server) {
@@ -143,7 +145,8 @@ class OwnerSearch {
   ServiceFilter filter_;
   CandidateWalk walk_;
   OwnerSelection all_, near_;
-  std::shared_ptr<const std::string> own_zone_;  // `choice_` points to it, and this object moves
+  // On the heap, because `choice_` points to it and this object is moved.
+  std::shared_ptr<const std::string> own_zone_;
   NearChoice choice_;
   OwnerAnswer answer_;
 };
@@ -187,7 +190,7 @@ class OwnersSearch {
   size_t count_;
   CandidateWalk walk_;
   std::vector<std::pair<HostId, Address>> candidates_;
-  std::vector<model::OwnerCandidate> places_;  // in the same order
+  std::vector<model::OwnerCandidate> places_;  // parallel to `candidates_`
 };
 
 }  // namespace

@@ -42,7 +42,8 @@ void PieceWriter::Append(const Piece& piece) {
 }
 
 Piece PieceWriter::TakeOpen() {
-  open_.text = std::string(open_text_);  // the copy has no spare capacity, and stays in one block
+  // Copy the text, so that the Cord gets a single chunk without spare capacity.
+  open_.text = std::string(open_text_);
   open_text_.clear();
   return std::exchange(open_, {});
 }

@@ -17,7 +17,7 @@
 #include "src/base/user_event.h"
 #include "src/member/filters/syntax.h"
 
-// Asks members for a user.
+// POST /v1/queries: sends a user's query to the selected members.
 
 namespace muster::api {
 namespace {
@@ -81,7 +81,7 @@ absl::StatusOr<QueryRun::Order> ParseUserQuery(const Context& context, const Cal
                      UserEvent::kNameBytesMax, " letters, digits or the characters -._:/"),
         "use a name such as app.version");
   }
-  // A script whose list came out empty must not ask everybody.
+  // Reject an empty list, so that a script whose selection is empty does not query all members.
   if (request.members && request.members->empty()) {
     return Error(errors::kBadField, "the field 'members' is an empty list",
                  "name a member, or omit the field to query all members");

@@ -14,7 +14,7 @@
 
 namespace muster::api {
 
-// The core aborts if a query breaks one of its limits.
+// The API's limits must be within those of the core, which aborts if a query exceeds them.
 static_assert(kWaitMax.micros() <= core::asking::kQueryTimeMax.micros());
 static_assert(kQueryBytesMax <= core::asking::kQueryBytesMax);
 static_assert(UserEvent::kNameBytesMax <= core::asking::kQueryLabelBytesMax);
@@ -124,14 +124,15 @@ IfSet<std::string> QueryRun::warning() const {
   return warning_.empty() ? IfSet<std::string>() : warning_;
 }
 
-// Over TCP, the server does not see by itself that the client of a waiting request is gone.
+// Checks whether the client has disconnected, which the server does not otherwise notice while a
+// request over TCP is waiting.
 void QueryRun::Beat() {
   if (order_.is_stream) return LazyAnswer::Beat();
   const std::shared_ptr<Exchange> client = exchange();
   if (stage_ == Stage::kAsking && client != nullptr && client->HasVanished()) End();
 }
 
-// A stream still gets the results that have come, but no last line.
+// Cancels the query. A stream still gets the results received so far, but no summary line.
 void QueryRun::End() {
   handle_.reset();
   if (stage_ == Stage::kAsking) stage_ = Stage::kCut;
@@ -163,7 +164,8 @@ std::string QueryRun::NextLine() {
   return DumpJson(FrameJson()) + "\n";
 }
 
-// The frame up to the rows, each row, and the rest of the frame.
+// Successive calls return the enclosing JSON object up to its list of rows, then each row, and then
+// the rest of the object.
 std::string QueryRun::NextPartOfObject() {
   const size_t part = parts_++;
   if (part > 0 && part <= members_.size()) {

@@ -35,7 +35,7 @@ constexpr size_t kExplainedInstancesMax = 1000;
 constexpr size_t kQueriedHostsMax = 64;
 constexpr Duration kCheckQueryTimeout = Duration::Seconds(3);
 
-// What one host has reported, or a sentence on why it has not.
+// The health check reports of one host, or a note that explains why there are none.
 struct HostReports {
   std::vector<CheckReport> reports = {};
   std::string note = {};
@@ -71,7 +71,7 @@ std::vector<ServiceInstance> FindInstances(const Backend& backend, const model::
   return instances;
 }
 
-// The commands take the hint of this error for a suggestion.
+// The hint must contain only the spelling suggestion, because the CLI uses it in its own errors.
 Error NoListedService(const Backend& backend, const std::string& subject, const std::string& name) {
   std::vector<std::string> names;
   for (const auto& [each, counts] : backend.services()->counts()) {
@@ -152,7 +152,7 @@ void AddCheckReport(const Backend& backend, const CheckReport& report, InstanceW
   }
 }
 
-// One request. It lives as long as its exchange.
+// The state of one request, which lives as long as its HTTP exchange.
 class ServiceInquiry {
  public:
   ServiceInquiry(const Backend& backend, model::CheckQuery query)
