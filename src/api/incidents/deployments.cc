@@ -10,11 +10,12 @@
 namespace muster::api {
 namespace {
 
-// After a longer pause, the instance was stopped rather than restarted.
+// An instance that is down for longer than this counts as stopped rather than restarted.
 constexpr int64_t kRestartMaxUs = 600'000'000;
-// A new instance replaces an older one with other tags that begins to stop within this time.
+// A new instance counts as the replacement of an older one with different tags if the older one
+// begins to stop within this time.
 constexpr int64_t kOverlapMaxUs = 120'000'000;
-// Instances that came up closer together than this were started side by side.
+// Instances that came up within this time of each other are peers; neither replaces the other.
 constexpr int64_t kAgeGapMinUs = 5'000'000;
 
 std::string LengthText(int64_t length_us) {
@@ -25,7 +26,7 @@ std::string LengthText(int64_t length_us) {
   return absl::StrCat((length.millis() + 500) / 1000, "s");
 }
 
-// Such as "v=1 to v=2, added canary".
+// Returns a text such as "v=1 to v=2, added canary".
 std::string DescribeTagChanges(const StringMap& before, const StringMap& after) {
   const auto text = [](const auto& tag) {
     return tag.second.empty() ? tag.first : tag.first + "=" + tag.second;
@@ -45,7 +46,7 @@ std::string DescribeTagChanges(const StringMap& before, const StringMap& after) 
   return absl::StrJoin(changes, ", ");
 }
 
-// The duration stands between `phrase` and `ending`.
+// Builds a planned incident whose description is `phrase`, the duration, and then `ending`.
 Incident DeploymentOf(const Deployments::Instance& before, const Deployments::Instance& after,
                       int64_t begin_us, int64_t end_us, const std::string& phrase,
                       const std::string& ending = "") {
@@ -60,7 +61,8 @@ Incident DeploymentOf(const Deployments::Instance& before, const Deployments::In
   return incident;
 }
 
-// The history cannot tell whether another port is a successor, so its text states only the order.
+// Returns NAME:PORT, for reporting that an instance on another port came up. The history cannot
+// prove that it replaced the stopped instance, so the report states only the order of events.
 std::string NameAndPortOf(const Deployments::Instance& instance) {
   return instance.label.substr(0, instance.label.find(' '));
 }

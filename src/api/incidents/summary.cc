@@ -9,7 +9,7 @@
 namespace muster::api {
 namespace {
 
-// "zone ams: all 3 members failed; its link or its power may be down; not back: web-2".
+// For example, "zone ams: all 3 members failed; <likely cause>; not recovered: web-2".
 std::string ZoneSentence(const Incident& incident, bool all) {
   std::string text = incident.what;
   if (all) text += " (" + ListNames(incident.members, all) + ")";

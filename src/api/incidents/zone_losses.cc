@@ -7,7 +7,8 @@
 namespace muster::api {
 namespace {
 
-// Before 0.10.1, events do not say `known`. Then a join so soon after a start is taken for one.
+// Events from before 0.10.1 lack the `known` field. For those, a member that joins within this time
+// after the agent's start is assumed to have been in the cluster already.
 constexpr int64_t kMeetingUs = 30'000'000;
 
 std::string ZoneIn(const StringMap& tags) {
@@ -25,7 +26,8 @@ class ZoneReplay {
  public:
   explicit ZoneReplay(const StatusAnswer& status) : status_(status) {}
 
-  // Goes back to the list as it was before the first event. Pass all events, then all members.
+  // Reconstructs the member list as it was before the first event. Call it for all events, oldest
+  // first, and then for all current members.
   void Rewind(const EventAnswer& event);
   void Rewind(const MemberAnswer& member);
   void Take(const EventAnswer& event);
@@ -36,15 +38,15 @@ class ZoneReplay {
 
  private:
   struct Entry {
-    std::string zone, status, reason;  // status empty: it is not in the list
+    std::string zone, status, reason;  // `status` is empty if the member is not in the list
     int64_t since_us = 0;
-    std::string failure;  // the id of the event, until it belongs to a loss
+    std::string failure;  // the id of its failure event, until that is assigned to a zone loss
   };
 
   void NoteLosses();
 
   const StatusAnswer& status_;
-  std::map<std::string, Entry> list_;  // by id
+  std::map<std::string, Entry> list_;  // by member id
   int64_t meets_until_us_ = 0;
   bool is_isolated_ = false;
   bool has_new_failures_ = false;
@@ -56,7 +58,7 @@ void ZoneReplay::Rewind(const EventAnswer& event) {
   if (event.type == "self.started") meets_until_us_ = time_us + kMeetingUs;
   if (!IsAboutStatus(event)) return;
   std::string before = event.from.value_or("");
-  // It is new only to this run of the agent.
+  // The member was already in the cluster, and the agent only rediscovered it after a start.
   if (before.empty() && event.known.value_or(time_us < meets_until_us_)) before = "alive";
   list_.try_emplace(event.member->id, Entry{ZoneIn(event.member->tags), before, "", 0, ""});
 }
@@ -73,7 +75,7 @@ void ZoneReplay::Take(const EventAnswer& event) {
     is_isolated_ = event.isolated.value_or(false);
   }
   if (!IsAboutStatus(event)) return;
-  // A count reads the whole list, so it waits for the end of a series of failures.
+  // NoteLosses() scans the whole list, so call it only when a series of failures has ended.
   if (!is_failure && event.type != "member.suspected") NoteLosses();
   Entry& entry = list_[event.member->id];
   entry.zone = ZoneIn(event.member->tags);
@@ -95,7 +97,7 @@ void ZoneReplay::NoteLosses() {
   }
   const std::vector<LostZone> lost = census.Lost();
   if (lost.empty()) return;
-  std::map<std::string, size_t> noted;  // by zone
+  std::map<std::string, size_t> noted;  // the index in `found_.losses`, by zone
   for (auto& [id, entry] : list_) {
     if (entry.failure.empty()) continue;
     const auto zone = std::ranges::lower_bound(lost, entry.zone, {}, &LostZone::zone);
