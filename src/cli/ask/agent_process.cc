@@ -23,7 +23,7 @@ constexpr std::string_view kSocketScheme = "unix:";
 constexpr int kPeerPidfd = 77;   // SO_PEERPIDFD of Linux 6.5, which older headers lack
 constexpr int kPidfdOpen = 434;  // likewise SYS_pidfd_open of Linux 5.3
 
-// Empty if the agent has no Unix socket that this command can use.
+// Returns the path of the agent's Unix socket, or "" if it has none that this command can use.
 std::string LocalSocketOfAgent(Context& context) {
   const std::string& given = context.transport.url();
   if (given.starts_with(kSocketScheme)) return given.substr(kSocketScheme.size());
@@ -32,7 +32,7 @@ std::string LocalSocketOfAgent(Context& context) {
   for (const std::string& url : status->api) {
     absl::StatusOr<api::Client> client = api::Client::Create(url);
     if (!url.starts_with(kSocketScheme) || !client.ok()) continue;
-    // If the agent is on another host, this host's agent can have the same path.
+    // Compare host ids, because a remote agent and the local one may use the same socket path.
     const auto response = client->Call("GET", kStatusPath, "", Duration::Seconds(1));
     if (!response.ok()) continue;
     const auto local = api::ReadAnswer<api::StatusAnswer>(response->body);
@@ -49,7 +49,7 @@ std::string ArgumentsOfProcess(pid_t process) {
 
 bool CanAwaitProcess(pid_t process) {
   const std::string arguments = ArgumentsOfProcess(process);
-  if (arguments.empty()) return true;  // /proc hides it
+  if (arguments.empty()) return true;  // hidden by /proc, as with hidepid
   // The listener can be a proxy, such as ssh, which does not exit with the agent.
   if (arguments.find(std::string_view("\0agent\0", 7)) == std::string::npos) return false;
   // When the main command of a container exits, the kernel kills the container's other processes.
@@ -73,8 +73,8 @@ bool RunsBesideOtherJobs(pid_t process) {
   return false;
 }
 
-// Whether the process is blocked until a child exits, or may be. An application that has replaced
-// the entry script is not.
+// Whether the process is, or may be, blocked until a child exits. This is false for an application
+// that the container's entrypoint script has started with exec.
 bool WaitsForChild(pid_t process) {
   std::string function;
   std::ifstream(absl::StrCat("/proc/", process, "/wchan")) >> function;
@@ -82,9 +82,10 @@ bool WaitsForChild(pid_t process) {
          function.find("sigsuspend") != std::string::npos;
 }
 
-// Process 1 of a container can be a script that waits for the agent. It does not wait for a command
-// that entered the container from outside, as with `docker exec`.
-// A script inside the container may rely on the exit in its next step.
+// Whether the agent's exit may stop the container, and thereby kill this command. PID 1 can be a
+// script that waits for the agent, but not for a command that was started with `docker exec`.
+// Returns false for a script if other jobs keep the container running, because the script's next
+// step may rely on the agent having exited.
 bool MayEndContainer(pid_t agent, bool is_in_script) {
   if (is_in_script && RunsBesideOtherJobs(agent)) return false;
   std::string init;
@@ -139,7 +140,7 @@ AgentProcess::~AgentProcess() {
 bool AgentProcess::AwaitExit(Duration limit) const {
   if (pidfd_ < 0) return true;
   pollfd exited = {pidfd_, POLLIN, 0};
-  // No event reports the release of a lock.
+  // The release of a lock raises no event, so it has to be polled.
   const int64_t step_ms = lock_ ? 5 : INT_MAX;
   int64_t left_ms = limit.millis_ceil();
   do {

@@ -17,7 +17,8 @@ bool HasFailed(const api::ServiceAnswer& instance) {
   return instance.phase == "broken" || instance.phase == "lost";
 }
 
-// Only `muster run` and a process that holds its registration can reveal a crash.
+// Describes the instance's recent crashes. Outages that only a health check detected are not known
+// to be crashes, so they are described as "went down".
 std::string CrashesOf(const api::ServiceAnswer& instance) {
   if (!instance.crashes) return "";
   if (*instance.crashes == 1) return "crashed once";

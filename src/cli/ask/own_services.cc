@@ -51,7 +51,7 @@ Outcome RetireService(Context& context, const DeregisterOptions& options) {
   if (name != options.service) {
     const auto removed = Ask<api::ServiceAnswer>(
         context, "DELETE", WithQuery(ServicePath(options.service), {{"address", options.address}}));
-    // An instance that has ended is listed for only ten minutes.
+    // Ignore an unknown instance, because an ended one is listed for only ten minutes.
     if (!removed.ok() && !removed.failure().Is(errors::kNoSuchService)) {
       return WithServiceRemedy(context, options.service, removed.failure());
     }
@@ -112,7 +112,8 @@ std::optional<Failure> CheckMaintenance(const MaintenanceOptions& options) {
                  "omit --reason"};
 }
 
-// Most balancers prefer a draining instance to an empty list. Empty: others take over from it.
+// Returns a warning if no other instance can take over the traffic of `drained`, or else "". Most
+// load balancers keep using a draining instance if it is the last one.
 std::string WarningOfLastInstance(const api::ServiceAnswer& drained,
                                   const std::vector<api::ServiceAnswer>& others) {
   if (others.empty()) {

@@ -19,7 +19,7 @@ namespace {
 struct OwnersOptions {
   std::string key;
   std::optional<int64_t> count;
-  std::string service;  // empty: of members
+  std::string service;  // if empty, the owners are members
   std::vector<std::string> tags;
 };
 

@@ -85,7 +85,8 @@ void NoteUnanswered(const api::QueryResultAnswer& result, Unanswered* unanswered
   (*unanswered)[result.result].push_back(member.name.empty() ? member.id : member.name);
 }
 
-// Reads the results as they come. It prints those for programs at once, and collects the others.
+// Reads the stream of results. It prints machine-readable formats immediately, and collects the
+// results for a table.
 class ResultReader {
  public:
   explicit ResultReader(Context& context) : context_(context), output_(context.output) {}
@@ -101,7 +102,7 @@ class ResultReader {
   Output& output_;
   QueryResults results_;
   Unanswered unanswered_;
-  int64_t count_ = 0;  // of results
+  int64_t count_ = 0;  // the number of results received
   double last_ms_ = 0;
   std::optional<api::QueryAnswer> end_;
 };
@@ -126,7 +127,7 @@ bool ResultReader::Take(std::string_view line) {
   return output_.data_written() && !context_.process.is_interrupted();
 }
 
-// "3 members in 12.0ms: 2 answered, 1 silent; 2 different answers"
+// Returns a line such as "3 members in 12.0ms: 2 answered, 1 silent; 2 different responses".
 std::string ResultReader::Summary() const {
   int64_t answered = count_;
   std::string others;
@@ -160,7 +161,7 @@ Failure ResultReader::BrokenOff(Failure cause, Duration limit) const {
 }
 
 Outcome ResultReader::Read(const std::string& path, const std::string& body, Duration limit) {
-  // The other formats have printed all that has come.
+  // Catch Ctrl-C to print the partial table. Other formats have already printed their results.
   context_.process.CatchInterrupt(output_.is_table());
   std::optional<Failure> failure = Stream(
       context_, WithQuery(path, {{"stream", "1"}}), limit,

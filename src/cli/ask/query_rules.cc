@@ -17,9 +17,9 @@
 namespace muster::cli {
 namespace {
 
-constexpr size_t kUnansweredNamesMax = 10;  // for each result
+constexpr size_t kUnansweredNamesMax = 10;  // per kind of result
 
-// `member` is one of those with this result. Empty for a result of a later version.
+// Suggests a fix for `result`, with `member` as an example. Returns "" for an unknown result.
 std::string RemedyOfResult(const std::string& result, const std::string& member) {
   const std::string why = "'muster why " + ShellWord(member) + "'";
   if (result == api::kQuerySilent) return "use a longer --timeout, or check " + why;
@@ -50,7 +50,8 @@ Result<Duration> EffectiveQueryTimeout(Context& context) {
         "the timeout of a query must be between 1ms and " + FormatSpan(api::kWaitMax),
         "--timeout " + FormatSpan(time > api::kWaitMax ? api::kWaitMax : api::kQueryTimeout)};
   }
-  // A slow standard input can have used up some of the overtime.
+  // Shorten the query if necessary, so that its results arrive before the command's deadline.
+  // Reading a slow standard input may have used up part of the time.
   constexpr Duration kForResults = Duration::Seconds(1);
   const Duration left = context.WithinDeadline(time + kForResults) - kForResults;
   if (left < Duration::Millis(1)) return StoppedAfter(context.timeout);

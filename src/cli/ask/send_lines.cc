@@ -23,9 +23,9 @@ namespace {
 
 constexpr char kBatchPath[] = "/v1/user-events/batch";
 constexpr size_t kInputBytesAtOnce = size_t{256} * 1024;
-// What a body has beside its events.
+// An upper bound on the JSON that surrounds the events in a request body.
 constexpr size_t kBatchFrameBytes = 16;
-// A sender waits 10 s for a slow member. This is far beyond that.
+// Well above the 10 s for which one slow member can block the sending agent.
 constexpr Duration kGiveUpAfter = Duration::Seconds(60);
 constexpr Duration kPauseWhenRefused = Duration::Millis(100);
 
@@ -49,10 +49,10 @@ class LineSender {
   }
 
  private:
-  // Moves whole lines from the input to those that wait, up to the first one that is wrong.
+  // Moves complete lines from `*input` to `waiting_`, and stops at the first invalid line.
   std::optional<Failure> TakeLines(std::string* input, bool is_end) {
     std::string_view rest = *input;
-    // A line that has not ended can still lose a byte order mark and a CR.
+    // An incomplete line may exceed the limit by a byte order mark and a CR, which --text removes.
     constexpr size_t kOpenLineBytesMax = UserEvent::kPayloadBytesMax + 4;
     while (!rest.empty()) {
       const size_t size = std::min(rest.find('\n'), rest.size());
@@ -86,7 +86,7 @@ class LineSender {
     return std::nullopt;
   }
 
-  // The first line shows how the file was saved.
+  // Detects the input's encoding and line endings from its first line.
   std::optional<Failure> LookAtStart(std::string_view* line) {
     const absl::StatusOr<std::string_view> text = UserText(*line);
     const bool is_utf16 = line->starts_with("\xff\xfe") || line->starts_with("\xfe\xff");
@@ -151,9 +151,9 @@ class LineSender {
 
   Context& context_;
   const SendLinesOptions& order_;
-  std::deque<std::string> waiting_;  // as JSON
+  std::deque<std::string> waiting_;  // the unsent events, as JSON
   size_t sent_ = 0;
-  bool is_open_ = false;  // the last request got no answer
+  bool is_open_ = false;  // the last request got no response, so its outcome is unknown
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ constexpr size_t kLeftOutNamesMax = 5;
 
 bool HasAnswered(const api::MemberStatusRow& row) { return row.result == api::kQueryAnswered; }
 
-// A member that was not up has not been asked.
+// Whether a queried member did not respond. Members that were not up were not queried.
 bool IsMissed(const api::MemberStatusRow& row) { return !HasAnswered(row) && IsUp(row.status); }
 
 // Members with a problem come last, next to the summary.
@@ -28,14 +28,14 @@ bool StatusRowLess(const api::MemberStatusRow& a, const api::MemberStatusRow& b)
   return rank(a) != rank(b) ? rank(a) < rank(b) : NaturalLess(a.name, b.name);
 }
 
-// The result stands here, because a narrow window loses the last columns.
+// A failed query is shown in the READY column, because a narrow terminal omits the last columns.
 Table::Cell ReadyCell(const api::MemberStatusRow& row) {
   if (IsMissed(row)) return {row.result, Paint::kBad};
   if (!row.ready) return "-";
   return *row.ready ? Table::Cell("yes", Paint::kGood) : Table::Cell("no", Paint::kBad);
 }
 
-// "3 members: 2 answered, 2 ready", and a line with the sums.
+// Returns a line such as "3 members: 2 answered, 2 ready", and a line with the totals.
 std::string SummaryOfAll(const api::ClusterStatusAnswer& all) {
   std::vector<std::string> left_out;
   for (const api::MemberStatusRow& row : all.members) {

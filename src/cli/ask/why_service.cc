@@ -25,7 +25,7 @@ using InstanceGroup = std::vector<const InstanceWhy*>;
 
 constexpr size_t kGroupRowsMax = 10;
 
-// Everything that is printed once for a group.
+// Returns the grouping key: the fields that are printed once for a whole group of instances.
 auto SharedPartOf(const InstanceWhy& instance) {
   const api::CheckFailureAnswer failure = instance.failure.value_or(api::CheckFailureAnswer());
   return std::tuple(StateOf(instance), instance.checked_by.value_or(""),
@@ -130,7 +130,7 @@ void PrintServiceWhy(Output& output, const api::ServiceWhyAnswer& why, int64_t n
   }
 }
 
-// They show when a crash loop began, and whether a deployment came before it.
+// The incidents show when a crash loop began, and whether a deployment preceded it.
 void PrintRecentIncidents(Context& context, const std::string& service) {
   constexpr size_t kShown = 5;
   const auto all = context.output.WithoutWarnings(
