@@ -10,13 +10,13 @@
 namespace muster::cli {
 namespace {
 
-// A terminal sends these to the child, too.
+// Signals from the terminal need no forwarding, because the child receives them, too.
 bool IsFromTerminal(const siginfo_t& info) {
   return info.si_code == SI_KERNEL && info.si_signo != SIGHUP;
 }
 
 [[noreturn]] void ServeAsProcessOne(pid_t child, const sigset_t& all) {
-  // Sockets and locks must end with the child.
+  // Close the inherited sockets and locks, so that they are released when the child closes them.
   close_range(STDERR_FILENO + 1, ~0U, 0);
   while (true) {
     siginfo_t info{};

@@ -47,13 +47,13 @@ ProcStatus ReadProcStatus(const std::string& process) {
   return status;
 }
 
-// The ids of a process, from the PID namespace of /proc down to its own.
+// Returns the process's PID in each namespace, from that of /proc down to the process's own.
 std::vector<std::string> IdsIn(ProcStatus status) {
   return absl::StrSplit(status[status.contains("NSpid:") ? "NSpid:" : "Pid:"], '\t',
                         absl::SkipEmpty());
 }
 
-// The sockets with this local port, by the text of their links in /proc/PID/fd.
+// Returns the sockets with this local port, keyed by their link target in /proc/PID/fd.
 std::map<std::string, PortUse> ReadSocketsOn(uint16_t port) {
   constexpr size_t kLocal = 1, kRemote = 2, kInode = 9;
   const std::string suffix = absl::StrFormat(":%04X", port);
@@ -158,7 +158,7 @@ class ProcessReader {
   }
 
   // Without CAP_SYS_PTRACE, the kernel hides the descriptors of a process that has changed its user
-  // or has capabilities. If no other process has the open port, these are the remaining candidates.
+  // or has capabilities. If no readable process owns the open port, assume that these do.
   void AssignPortToUnreadable(ProcessTrees* trees) const {
     for (ProcessTree& process : *trees) {
       if (unreadable_.contains(process.id)) process.port = PortUse::kListening;

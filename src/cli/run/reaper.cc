@@ -35,12 +35,13 @@
 namespace muster::cli {
 namespace {
 
-// The kernel does not announce an adoption or a closed port, so a stop has to poll.
+// A stop has to poll, because the kernel reports neither an adopted orphan nor a closed port.
 constexpr int kStopPollMs = 100;
-// Shorter than the 10 s after which Docker and supervisord send SIGKILL.
+// How long loggers and cleanup jobs may run before they are signalled. This is shorter than the 10
+// s after which Docker and supervisord send SIGKILL.
 constexpr Duration kFinishTime = Duration::Seconds(5);
 constexpr Duration kNameRemainingAfter = Duration::Seconds(2);
-// A process of another user, or one that waits for a disk, survives SIGKILL.
+// The wait is limited, because another user's process, or one in disk I/O, can survive SIGKILL.
 constexpr Duration kWaitAfterKill = Duration::Seconds(5);
 constexpr int kWaitForOutputMs = 100;
 constexpr size_t kNamedProcessesMax = 8;
@@ -56,7 +57,7 @@ bool IsSuspension(int signal) {
 
 TimePoint MonotonicNow() { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }
 
-// Otherwise, killing `muster run` by its name or command line would kill the reaper, too.
+// Renames the reaper, so that killing `muster run` by name or command line does not kill it, too.
 void SetReaperTitle() {
   constexpr char kTitle[] = "run-reaper";
   prctl(PR_SET_NAME, kTitle);
@@ -108,7 +109,8 @@ class Reaper {
     bool is_reported = false;
   };
 
-  // Returns 0 or the errno. libuv cannot start the command, whose environment needs its own id.
+  // Starts the command, and returns 0 or an errno. uv_spawn() is unsuitable, because the command's
+  // environment must contain its own PID.
   int Spawn(pid_t supervisor) {
     sigset_t all;
     sigfillset(&all);
@@ -160,7 +162,7 @@ class Reaper {
         if (stop_signals_.empty()) has_stopped_itself_ = sender == command_;
         stop_signals_.insert(number);
       }
-      // A shell resumes the whole process group that was suspended.
+      // Do not forward SIGCONT after a suspension, because the shell resumes the whole group.
       if (number == SIGCONT && DropSuspensions()) continue;
       if (info.ssi_code == SI_KERNEL && IsSuspension(number)) is_suspended_by_terminal_ = true;
       // A signal from the terminal goes to the whole process group.
@@ -182,8 +184,8 @@ class Reaper {
     std::erase_if(held_, [signal](const HeldSignal& held) { return held.number == signal; });
   }
 
-  // These signals suspend `muster run`, so it cannot report that it has received them too.
-  // Returns whether there was one, which then has reached the whole process group.
+  // Drops held suspension signals. They also suspend `muster run`, which therefore cannot report
+  // that it has received them. Returns true if the process group was suspended.
   bool DropSuspensions() {
     const size_t dropped =
         std::erase_if(held_, [](const HeldSignal& held) { return IsSuspension(held.number); });
@@ -226,7 +228,8 @@ class Reaper {
     }
   }
 
-  // A reload signal has killed a wrapper. It was meant for the server behind it.
+  // Called when a forwarded signal, such as for a reload, has killed a wrapper script. Sends the
+  // signal to the orphaned server, and supervises that server from now on.
   void ReplaceWrapper(int signal) {
     for (const ProcessTree& orphan : Snapshot()) {
       if (!orphan.HasListener() || !commands_.insert(orphan.id).second) continue;
@@ -268,7 +271,8 @@ class Reaper {
     for (const pid_t command : commands_) kill(command, signal);
   }
 
-  // A process that has opened the port is a master, and its workers cannot replace it.
+  // Records a signal that was sent to a possible wrapper script, for ReplaceWrapper(). A process
+  // that has opened the port is the server itself, and its workers must not replace it.
   void NoteForwarded(const ProcessTree& process, int signal) {
     if (process.port == ProcessTree::PortUse::kNone || app_.is_socket_activated) {
       sent_to_wrappers_.insert({process.id, signal});
@@ -277,7 +281,7 @@ class Reaper {
 
   void BeginStop(Cause cause, int signal) {
     if (stop_) return;
-    // If the signal has reached this process and has ended the command, it went to the whole group.
+    // If the reaper received the signal and the command has exited, the whole group received it.
     if (commands_.empty() && stop_signals_.contains(signal)) cause = Cause::kGroupSignal;
     timeout_ =
         cause == Cause::kCrash || has_stopped_itself_ ? app_.crash_timeout : app_.stop_timeout;
@@ -303,7 +307,8 @@ class Reaper {
     const ProcessTrees trees = Snapshot();
     const TimePoint now = MonotonicNow();
     NameStoppedJobs(stop_->Step(trees, now));
-    if (commands_.contains(command_)) return;  // a server that has replaced it gets the time limit
+    // The time limit does not apply to the original command, only to the processes that outlive it.
+    if (commands_.contains(command_)) return;
     const StopSequence::Processes remaining = stop_->Remaining(trees);
     if (remaining.empty()) {
       if (trees.empty()) WarnOfInvisibleChildren();
@@ -347,7 +352,8 @@ class Reaper {
   std::vector<HeldSignal> held_;           // oldest first
   std::map<int, TimePoint> shared_until_;  // by signal; see kSameSignalWithin
   std::set<int> stop_signals_;             // those that this process has received and not forwarded
-  // The command sent the first of them, as `trap 'kill 0' EXIT` does when a script's server dies.
+  // Whether the command itself sent the first stop signal, as a script with `trap 'kill 0' EXIT`
+  // does when its server dies.
   bool has_stopped_itself_ = false;
   bool is_suspended_by_terminal_ = false;
   std::optional<StopSequence> stop_;

@@ -27,15 +27,15 @@
 namespace muster::cli {
 namespace {
 
-// What a shell returns if it cannot start a command.
+// The exit code that shells use for a command that cannot be executed.
 constexpr int kNoShell = 126;
-// Between the signal that asks a command to end, and SIGKILL.
+// The grace period between the termination signal and SIGKILL.
 constexpr Duration kTimeToEnd = Duration::Seconds(1);
-// After SIGKILL. It has no effect on a process of another user, such as sudo.
+// How long to wait after SIGKILL, which cannot kill another user's process, such as sudo.
 constexpr Duration kTimeToDie = Duration::Seconds(2);
 constexpr timespec kLookEvery = {.tv_sec = 0, .tv_nsec = 50'000'000};
 
-// The end of the command, and the signals that would end this process.
+// Returns SIGCHLD, and the termination signals that this process does not ignore.
 sigset_t AwaitedSignals() {
   sigset_t signals;
   sigemptyset(&signals);
@@ -54,7 +54,7 @@ bool HasControllingTerminal() {
   return terminal >= 0;
 }
 
-// The alarm of --timeout would end this process before it has killed the command.
+// Blocks the SIGALRM of --timeout, which would end this process before it has killed the command.
 void DeferAlarm() {
   sigset_t alarm;
   sigemptyset(&alarm);
@@ -62,7 +62,8 @@ void DeferAlarm() {
   pthread_sigmask(SIG_BLOCK, &alarm, nullptr);
 }
 
-// Lends our terminal to a command that asks for it, as sudo and ssh do for a password.
+// Temporarily makes the command the terminal's foreground process group, so that programs such as
+// sudo and ssh can prompt for a password.
 class TerminalHandover {
  public:
   TerminalHandover() = default;
@@ -71,7 +72,7 @@ class TerminalHandover {
   ~TerminalHandover() {
     if (terminal_ < 0) return;
     if (is_lent_) {
-      // Otherwise the kernel would stop us, because we are in the background now.
+      // This process is now in the background, so tcsetpgrp() would stop it with SIGTTOU.
       const auto before = signal(SIGTTOU, SIG_IGN);
       tcsetpgrp(terminal_, getpgrp());
       signal(SIGTTOU, before);
@@ -79,7 +80,7 @@ class TerminalHandover {
     close(terminal_);
   }
 
-  // False: it is not ours to lend.
+  // Returns false if this process has no terminal, or is not in the foreground.
   bool LendTo(pid_t group) {
     if (terminal_ < 0) terminal_ = open("/dev/tty", O_RDWR | O_CLOEXEC);
     is_lent_ = is_lent_ || (tcgetpgrp(terminal_) == getpgrp() && tcsetpgrp(terminal_, group) == 0);
@@ -91,7 +92,8 @@ class TerminalHandover {
   bool is_lent_ = false;
 };
 
-// An exception must not unwind into the code of the parent.
+// Runs in the forked child. It is noexcept so that an exception cannot unwind into the parent's
+// code.
 [[noreturn]] void BecomeShell(const ShellCommand& command, int input, int output,
                               const sigset_t& blocked,
                               const runtime::ParentDeathSignal& death_signal) noexcept {
@@ -99,13 +101,14 @@ class TerminalHandover {
   runtime::CloseOwnDescriptorsOnExec();
   dup2(input, STDIN_FILENO);
   if (output >= 0) dup2(output, STDOUT_FILENO);
-  // What the command leaves running must not hold a pipe or a lock of our caller.
+  // The command's background jobs must not keep our caller's pipes or locks open.
   close_range(STDERR_FILENO + 1, ~0U, 0);
   const std::vector<std::string> inherited = runtime::EnvironmentOfCommand({command.text});
   std::vector<char*> variables = PointersTo(inherited);
   environ = variables.data();
   for (const auto& [name, value] : command.variables) setenv(name.c_str(), value.c_str(), 1);
-  // If our parent ignores these, the command would get errors from the terminal, and no loan.
+  // If these signals stayed ignored, terminal access would not stop the command, and that stop is
+  // what triggers the TerminalHandover.
   signal(SIGTTIN, SIG_DFL);
   signal(SIGTTOU, SIG_DFL);
   sigprocmask(SIG_SETMASK, &blocked, nullptr);
@@ -115,15 +118,15 @@ class TerminalHandover {
 
 struct ShellEnd {
   std::optional<int> exit_code;
-  int signal = 0;                              // that was meant for this process
-  std::exception_ptr out_of_memory = nullptr;  // while its output was collected
+  int signal = 0;                              // a termination signal that this process received
+  std::exception_ptr out_of_memory = nullptr;  // set if buffering the output failed
 };
 
-// Takes what the pipe holds now. False: the command has printed too much.
+// Reads the available output. Returns false if it exceeds the limit or the available memory.
 bool TakeOutput(const ShellCommand& command, int output, ShellEnd* end) {
   if (output < 0) return true;
   if (end->out_of_memory) return false;
-  char buffer[64 * 1024];  // the size of a pipe
+  char buffer[64 * 1024];  // the default capacity of a pipe
   // Keeps up with a fast writer, but returns in time for signals and the time limit.
   constexpr int kReadsMax = 256;
   pollfd readable = {.fd = output, .events = POLLIN, .revents = 0};
@@ -162,7 +165,7 @@ void ReleaseOutput(int output) {
   close(output);
 }
 
-// The processes that outlived SIGKILL, by their command. They are reaped at its next start.
+// The PIDs of shells that survived SIGKILL, by command. Each is reaped when its command next runs.
 std::map<std::string, pid_t>& AbandonedShells() {
   static std::map<std::string, pid_t> shells;
   return shells;
@@ -197,7 +200,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
   TimePoint give_up_at = TimePoint::Never();
   const auto ask_to_end = [&](int number) {
     DeferAlarm();
-    if (getpgid(shell) == getpgrp()) kill(shell, number);  // it has no group of its own yet
+    if (getpgid(shell) == getpgrp()) kill(shell, number);  // it has not created its group yet
     groups.Signal(number);
     groups.Signal(SIGCONT);
     if (kill_at.is_never()) kill_at = runtime::MonotonicNow() + kTimeToEnd;
@@ -233,7 +236,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, pid_t session, int
     end.exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
     return end;
   }
-  // The shell ends at once. What it has started gets the rest of the time.
+  // The shell has exited, but its children get the rest of the grace period.
   while (groups.HasProcesses() && runtime::MonotonicNow() < kill_at) {
     const int number = sigtimedwait(&awaited, nullptr, &kLookEvery);
     if (number > 0 && number != SIGCHLD) end.signal = number;
@@ -258,7 +261,7 @@ std::optional<int> RunShellCommand(const ShellCommand& command) {
     }
     fcntl(output[0], F_SETFL, O_NONBLOCK);
   }
-  signal(SIGCHLD, SIG_DFL);  // if our parent ignores it, we would get no exit code
+  signal(SIGCHLD, SIG_DFL);  // with an inherited SIG_IGN, waitpid() would get no exit status
   const sigset_t awaited = AwaitedSignals();
   sigset_t before;
   pthread_sigmask(SIG_BLOCK, &awaited, &before);

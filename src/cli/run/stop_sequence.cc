@@ -26,7 +26,7 @@ StopSequence::Processes StopSequence::Begin(const ProcessTrees& trees, Cause cau
   // A command that has crashed, or that ignores the signal, has certainly not forwarded it.
   if (has_crashed_ || !commands_->empty()) {
     for (const ProcessTree* target : Targets(trees)) {
-      // A logger must first write the output that explains the crash.
+      // After a crash, spare loggers for now, so that they can write the output that explains it.
       if (HasServer(*target) || (has_crashed_ && !target->reads_pipe)) SignalOnce(*target);
     }
   }
@@ -81,8 +81,8 @@ bool StopSequence::Belongs(const ProcessTree& process) const {
   return !process.is_detached || servers_.contains(process.id) || wrappers_.contains(process.id);
 }
 
-// The processes whose turn it is. Servers go first, because they may need the others, such as a
-// logger or a database proxy, to finish their requests. After a crash, there is no time for that.
+// Returns the processes to signal next. Servers stop first, because they may need a logger or a
+// database proxy to finish their requests. After a crash, all processes are returned together.
 StopSequence::Processes StopSequence::Targets(const ProcessTrees& trees) const {
   Processes targets;
   for (const ProcessTree& process : trees) {
@@ -105,8 +105,8 @@ void StopSequence::AddTarget(const ProcessTree& process, Processes* targets) con
   if (!is_bypassed || !wrappers_.contains(process.id)) targets->push_back(&process);
 }
 
-// The commands that a script runs after its server has exited are left to finish. If it starts a
-// new server, though, only a signal to the script itself can end that.
+// Commands that a script starts during the stop may finish. If it starts a new server, however, the
+// script itself is signalled, because it would otherwise keep restarting the server.
 void StopSequence::AddChildTargets(const ProcessTree& parent, Processes* targets) const {
   for (const ProcessTree& child : parent.children) {
     if (initial_.contains(child.id)) {

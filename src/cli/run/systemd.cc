@@ -29,7 +29,8 @@ int NumberIn(const char* variable) {
   return text != nullptr && absl::SimpleAtoi(text, &number) ? number : 0;
 }
 
-// With MAINPID=, systemd would send its signals to the program, before the service drains.
+// Removes MAINPID=, which would make systemd signal the application directly, before the service
+// has been drained.
 std::string WithoutMainProcess(absl::string_view message) {
   std::vector<absl::string_view> lines = absl::StrSplit(message, '\n');
   std::erase_if(lines, [](absl::string_view line) { return absl::StartsWith(line, "MAINPID"); });
@@ -68,7 +69,8 @@ std::string NotifyRelay::Open() {
   address.sun_family = AF_UNIX;
   socklen_t size = sizeof address;
   auto* const name = reinterpret_cast<sockaddr*>(&address);
-  // Without a name, the kernel chooses an abstract one. A program reaches it as any user.
+  // Binding without a name makes the kernel choose an abstract address, which the application can
+  // reach even if it changes its user.
   if (setsockopt(fd_, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||
       bind(fd_, name, sizeof address.sun_family) != 0 || getsockname(fd_, name, &size) != 0) {
     return "";
@@ -80,7 +82,7 @@ std::string NotifyRelay::Open() {
 }
 
 bool NotifyRelay::RelayOneMessage() {
-  char text[4096];  // as much as systemd reads
+  char text[4096];  // systemd's limit for one notification
   alignas(cmsghdr) char
       control[CMSG_SPACE(sizeof(ucred)) + CMSG_SPACE(sizeof(int) * kFilesInMessageMax)];
   iovec data = {text, sizeof text};
