@@ -11,11 +11,11 @@ namespace {
 
 constexpr std::string_view kVariablePrefix = "MUSTER_";
 constexpr size_t kVariableWarningsMax = 5;
-// People add these to the name of a setting, as in MUSTER_BIND_ADDR.
+// Suffixes that users often add to a setting's name by mistake, as in MUSTER_BIND_ADDR.
 constexpr const char* kUsualSuffixes[] = {"_ADDR", "_ADDRESS", "_DIR",  "_FILE", "_KEY",
                                           "_NAME", "_PATH",    "_PORT", "_URL"};
 
-// Both arguments lack the prefix.
+// Returns the setting that `name` resembles, or "". All names are without the MUSTER_ prefix.
 std::string ResembledSetting(const std::string& name, const std::vector<std::string>& settings) {
   for (const std::string& setting : settings) {
     if (setting == name || setting.starts_with(name + "_")) return setting;
@@ -23,7 +23,7 @@ std::string ResembledSetting(const std::string& name, const std::vector<std::str
       if (name == setting + suffix) return setting;
     }
   }
-  // A shorter name, such as that of MUSTER_BIN, is close to a setting by chance.
+  // Skip very short names, such as the BIN of MUSTER_BIN, which resemble a setting by chance.
   return name.size() < 4 ? "" : Nearest(name, settings);
 }
 

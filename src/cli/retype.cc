@@ -9,16 +9,18 @@
 namespace muster::cli {
 namespace {
 
-// Their requests need the right `operate`, which the group of the socket does not have.
+// Commands that need the `operate` permission, which membership in the socket's group does not
+// grant.
 constexpr std::string_view kOperatingCommands[] = {
     "join",     "leave",       "force-leave", "away",         "tags set",       "tags rm",
     "reload",   "restart",     "ping",        "reachability", "presence purge", "keys add",
     "keys use", "keys remove", "keys rotate", "keys replace"};
-// Their arguments can be a key, a payload, or those of another program.
+// Commands whose arguments are never repeated in a hint, because they may contain an encryption
+// key, a payload, or another program's arguments.
 constexpr std::string_view kDiscreetCommands[] = {
     "keys add", "keys use", "keys remove", "keys replace", "send", "query", "run"};
 
-// A word with a blank is a command for a shell, which can hold a token.
+// An argument that contains a space may be a shell command, which can contain a token.
 bool MayBeSecret(const std::string& word) {
   return IsSecretUrl(word) || word.find(' ') != std::string::npos;
 }
@@ -39,10 +41,10 @@ bool IsSecretUrl(const std::string& word) {
 Sudo SudoFor(const CommandDef& command, const std::vector<OptionDef>& globals,
              const Sources& sources) {
   const std::string_view name = command.text.name;
-  // An agent must read its files as the user that it runs as.
+  // Do not suggest sudo for the agent, which must read its files as its own user.
   if (name == "agent") return {};
   std::vector<std::string> words = {"sudo"};
-  // sudo clears the environment.
+  // Pass the settings from environment variables explicitly, because sudo clears the environment.
   for (const std::vector<OptionDef>* const defs : {&globals, &command.options}) {
     for (const OptionDef& def : *defs) {
       if (def.layers == Layers::kNone) continue;

@@ -19,7 +19,7 @@
 namespace muster::cli {
 namespace {
 
-// Values that the help text of a flag lists, by the name of the value.
+// The fixed values of flags, keyed by the placeholder in the flag's help text.
 constexpr std::pair<std::string_view, const char*> kValues[] = {
     {"FORMAT", "table wide json jsonl name address"},
     {"KIND", "nginx haproxy prometheus hosts"},
@@ -55,7 +55,7 @@ enum class Offer {
   kRows,
 };
 
-// By command and option. An argument has the name that its OptionDef gives it.
+// What to complete for each "COMMAND OPTION". A positional argument uses its OptionDef's name.
 constexpr std::pair<std::string_view, Offer> kOffers[] = {
     {"members NAME-GLOB", Offer::kMembers},
     {"members --tag", Offer::kMemberTags},
@@ -98,7 +98,7 @@ constexpr std::pair<std::string_view, Offer> kOffers[] = {
     {"presence purge NAME", Offer::kRows},
 };
 
-// A regular expression that matches `value`. A dot stays as it is: it matches itself, too.
+// Escapes `value` for a regular expression. Dots stay unescaped, because they match a dot anyway.
 std::string AsRegex(std::string_view value) {
   std::string regex;
   for (const char c : value) {
@@ -115,7 +115,7 @@ class Completer {
 
  private:
   void Pass(const std::string& word);
-  // Empty if the agent does not answer. It is not asked again then.
+  // Returns an empty result if the agent does not respond, and then skips all further requests.
   template <typename T>
   T Get(const char* path);
   void Add(const std::string& word, std::string_view help = "");
@@ -129,7 +129,7 @@ class Completer {
   void AddServices(Offer offer, const OptionDef& def);
   void AddTags(const api::StringMap& tags, const OptionDef& def);
   void AddConditions(const OptionDef& def);
-  // The first `length` bytes of the last word stay, and the rest is completed.
+  // Treats the first `length` bytes of the last word as a fixed prefix, and completes the rest.
   void Keep(size_t length) {
     kept_ += last_.substr(0, length);
     last_.erase(0, length);
@@ -138,13 +138,13 @@ class Completer {
   const Peek& peek_;
   bool is_agent_silent_ = false;
   GlobalOptions unused_;
-  std::vector<OptionDef> flags_ = GlobalDefs(&unused_);  // those of `command_` come before these
+  std::vector<OptionDef> flags_ = GlobalDefs(&unused_);  // the flags of `command_`, then the global
   const std::vector<CommandDef> commands_ = CommandDefs();
 
-  // What the words before the last one say.
-  std::string named_;                         // "keys list", or "keys"
-  const CommandDef* command_ = nullptr;       // null: its name is not complete
-  const OptionDef* flag_ = nullptr;           // set: its value follows
+  // The state after parsing all words but the last.
+  std::string named_;                         // the command so far, such as "keys" or "keys list"
+  const CommandDef* command_ = nullptr;       // null until the command name is complete
+  const OptionDef* flag_ = nullptr;           // the flag whose value is expected next, if any
   bool has_no_more_flags_ = false;            // after "--"
   std::map<std::string, std::string> given_;  // values, by flag
   std::vector<std::string> arguments_;
@@ -157,7 +157,7 @@ class Completer {
 
 void Completer::Pass(const std::string& word) {
   if (flag_ != nullptr) {
-    if (word == "=") return;  // COMP_WORDS of bash has three words for "--flag=value"
+    if (word == "=") return;  // bash splits "--flag=value" into three words in COMP_WORDS
     given_[std::exchange(flag_, nullptr)->flag()] = word;
   } else if (word == "--") {
     has_no_more_flags_ = true;
@@ -197,7 +197,8 @@ void Completer::Add(const std::string& word, std::string_view help) {
   result_.found.push_back({kept_ + word, std::string(help.substr(0, help.find(';')))});
 }
 
-// Any member can choose such a text. It must not become a flag, a home folder or a second line.
+// Other members choose these names, so skip any that the shell would treat as a flag, a home
+// directory or several lines.
 void Completer::AddName(const std::string& name) {
   if (name.find_first_of("-~") != 0 && !name.empty() && TerminalSafe(name) == name) Add(name);
 }
@@ -240,7 +241,7 @@ void Completer::AddValues(const OptionDef& def) {
   }
   for (const auto& [name, values] : kValues) {
     if (name != value_name) continue;
-    result_.takes_file = name == "KIND";  // or a template
+    result_.takes_file = name == "KIND";  // KIND can also be a template file
     for (const absl::string_view value : absl::StrSplit(values, ' ')) Add(std::string(value));
   }
   for (const auto& [place, offer] : kOffers) {
@@ -316,7 +317,7 @@ void Completer::AddServices(Offer offer, const OptionDef& def) {
   }
 }
 
-// First "role=", and then "role=web".
+// Completes the key first ("role="), and then the value ("role=web").
 void Completer::AddTags(const api::StringMap& tags, const OptionDef& def) {
   const bool has_key = last_.find('=') != std::string::npos;
   for (const auto& [key, value] : tags) {

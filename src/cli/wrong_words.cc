@@ -25,13 +25,14 @@ using Args = std::vector<std::string>;
 constexpr char kSerf[] = "from-serf.md";
 constexpr char kConsul[] = "from-consul.md";
 
-// The longest phrase wins, and then the first row whose command accepts the other arguments. A
-// command with --help gets no other arguments, because they can contain an encryption key.
+// Maps a mistaken command to Muster's. The longest matching phrase wins, and among those, the first
+// row whose command accepts the remaining arguments. If `meant` ends in --help, the arguments are
+// dropped, because they can contain an encryption key.
 struct CommandHint {
   const char* typed;
   const char* meant;  // empty: Muster has no such command
   const char* note = "";
-  const char* page = nullptr;  // of the manual
+  const char* page = nullptr;  // the manual page to link to
 };
 
 constexpr char kLeaveNote[] = "under systemd, run: sudo systemctl stop muster";
@@ -131,13 +132,13 @@ constexpr CommandHint kCommandHints[] = {
     {"-v|-V|-version", "version"},
 };
 
-// The first matching row applies, regardless of the number of dashes. An equivalent that is a flag
-// must have the same effect, because it replaces the typed one; an empty one removes it. Anything
-// else is advice, and then no command line is suggested.
+// Maps an unknown flag, with any number of dashes, to Muster's. The first matching row applies. If
+// `equivalent` is a flag, it replaces the typed one, so it must have the same effect. If it is
+// empty, the flag is removed. Any other text is advice, and then no command line is suggested.
 struct FlagHint {
   const char* typed;
   const char* equivalent;
-  const char* commands = nullptr;  // null: all
+  const char* commands = nullptr;  // where the row applies; null means all commands
   const char* page = nullptr;
 };
 
@@ -253,7 +254,7 @@ std::string WithoutValue(const std::string& word) {
   return LooksLikeFlag(word) ? word.substr(0, word.find('=')) : word;
 }
 
-// How many of `args` are this phrase; 0 if they do not begin with it.
+// Returns the number of words in `phrase` if `args` begins with it, and otherwise 0.
 size_t MatchPhrase(std::span<const std::string> args, std::string_view phrase) {
   const Args words = Parts(phrase, ' ');
   const bool matches =
@@ -270,7 +271,8 @@ std::optional<std::string> EquivalentOf(const std::string& flag, std::string_vie
   for (const FlagHint& row : kFlagHints) {
     if (!IsOneOf(word, row.typed)) continue;
     if (row.commands != nullptr && !IsOneOf(command, row.commands)) continue;
-    // Only a documented difference of this command overrides its own flag of the same name.
+    // If the command has a flag of this name, assume a missing dash, unless the row is specific to
+    // the command and links to a manual page.
     if (lacks_dash && (row.commands == nullptr || row.page == nullptr)) continue;
     if (*row.equivalent == '-' && FlagIn(defs, Parts(row.equivalent, ' ')[0]) == nullptr) continue;
     if (row.page != nullptr && failure->note.empty()) failure->note = ManualLink(row.page);
@@ -320,7 +322,7 @@ bool ReplaceFlags(const CommandDef& command, std::vector<OptionDef> defs, const 
   return is_complete;
 }
 
-// Where the command stands: after the global flags and their values.
+// Returns the index of the command name, which follows any global flags and their values.
 size_t PlaceOfCommand(const Args& args, const std::vector<OptionDef>& globals) {
   size_t at = 0;
   while (at + 1 < args.size() && LooksLikeFlag(args[at])) {
@@ -332,11 +334,11 @@ size_t PlaceOfCommand(const Args& args, const std::vector<OptionDef>& globals) {
   return std::min(at, args.size());
 }
 
-// One way to read the words where the command stands.
+// One possible interpretation of the command words that the user typed.
 struct CommandMatch {
-  size_t length = 0;                    // of the typed phrase
-  const CommandDef* command = nullptr;  // null: Muster has none
-  const CommandHint* row = nullptr;     // null: the name is right
+  size_t length = 0;                    // the number of typed words that match
+  const CommandDef* command = nullptr;  // null if Muster has no equivalent
+  const CommandHint* row = nullptr;     // null if the user typed the real name
 };
 
 std::vector<CommandMatch> FindCommandMatches(std::span<const std::string> args,
@@ -391,7 +393,8 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
     const std::string name = command->text.name;
     Failure failure{errors::kBadUsage, "", "", "muster " + name + " --help"};
     Args line = Parts(row != nullptr ? row->meant : name, ' ');
-    // A command or group of Muster is only wrong if the row's command takes the arguments.
+    // If the typed phrase is a real command or group, suggest the row's command only if that
+    // accepts the arguments.
     const bool is_guess =
         row != nullptr && std::ranges::any_of(commands, [&](const CommandDef& def) {
           return def.text.name == typed || def.group() == typed;
