@@ -24,7 +24,7 @@ std::vector<std::string> LimitWarnings(std::vector<std::string> warnings) {
   return warnings;
 }
 
-// Each of these three returns a warning about the handler called `name`, or nothing.
+// Each Judge function returns a warning about the handler called `name`, or an empty string.
 
 std::string JudgeHandlerFilters(const std::string& name, const HandlerSettings& handler) {
   const HandlerConfig& config = handler.config;
@@ -68,7 +68,7 @@ std::string JudgeHandlerType(const std::string& name, const HandlerSettings& han
          "match.name and match.tags";
 }
 
-// Whether `earlier` takes all queries that `later` would get.
+// Whether `earlier` shadows `later`, by matching every query that `later` matches.
 bool TakesQueriesOf(const HandlerSettings& earlier, const HandlerSettings& later) {
   const HandlerConfig& first = earlier.config;
   const HandlerConfig& second = later.config;

@@ -84,7 +84,7 @@ class CrashLine {
     }
   }
 
-  // If it blocks, the alarm ends the process.
+  // If the write blocks, the alarm that OnCrash() has set ends the process.
   void Write() {
     Append(crash_setup.is_json ? "}\n" : "\n");
     for (std::string_view rest(text_, size_); !rest.empty();) {
@@ -111,7 +111,7 @@ class CrashLine {
 
   void Append(std::string_view part) { size_ += part.copy(text_ + size_, sizeof text_ - size_); }
 
-  char text_[4096] = {};  // a pipe takes this much atomically
+  char text_[4096] = {};  // PIPE_BUF, so that a write to a pipe is atomic
   size_t size_ = 0;
   bool has_field_ = false;
 };
@@ -223,7 +223,7 @@ void MaskSignal(int how, int number) {
   signal(number, SIG_DFL);
   MaskSignal(SIG_UNBLOCK, number);
   raise(number);
-  _exit(128 + number);  // process 1 ignores its own signals
+  _exit(128 + number);  // reached as PID 1, which ignores signals that it sends to itself
 }
 
 void OnCrash(int number, siginfo_t* info, void* context) {
@@ -238,7 +238,8 @@ void OnCrash(int number, siginfo_t* info, void* context) {
   MaskSignal(SIG_UNBLOCK, SIGALRM);
 
   crash_setup.flush();
-  LogCrash(number);  // on a line of its own, because a corrupt stack can crash the unwinder
+  // Log the crash before the backtrace, because a corrupt stack can crash the unwinder.
+  LogCrash(number);
   if (crash_setup.glog_handler != nullptr) {
     LogBacktrace(info, context, reinterpret_cast<uintptr_t>(__builtin_return_address(0)));
   }
@@ -256,8 +257,8 @@ void OnCrash(int number, siginfo_t* info, void* context) {
   std::abort();
 }
 
-// glog's handler cannot be installed itself: it prints absolute addresses in its own format, has no
-// time limit or alternate stack, and also takes SIGTERM.
+// Saves glog's signal handler for LogBacktrace(). It is not used directly, because it prints
+// absolute addresses in its own format, has no time limit or alternate stack, and handles SIGTERM.
 void ObtainGlogHandler() {
   struct sigaction on_term = {}, of_glog = {};
   sigaction(SIGTERM, nullptr, &on_term);

@@ -17,7 +17,8 @@ std::string TextOfSize(size_t bytes) {
   return bytes % kMiB == 0 ? absl::StrCat(bytes / kMiB, "MiB") : absl::StrCat(bytes / 1024, "KiB");
 }
 
-// An address that was chosen by a rule can move while the agent runs.
+// Describes an automatically chosen address by its interface, because the address can change while
+// the agent runs.
 std::string AdvertiseOf(const Settings& settings) {
   if (!settings.address_rule) return settings.advertise.ToString();
   return "chosen from " + settings.address_rule->interface;
@@ -71,7 +72,7 @@ constexpr Option kOptions[] = {
      "datastore for peer discovery: sqlite:PATH, redis://..., rediss://... (TLS), "
      "redis[s]+sentinel://..., postgresql://... or none; default: presence.db in the data "
      "directory",
-     // With its password, so that a new one counts as a change. EffectiveConfig hides it.
+     // Includes the password, so that a reload detects a new one. EffectiveConfig() masks it.
      [](const Settings& s) { return s.datastore.text; }},
     {"--datastore-file", "FILE", &Config::datastore_file,
      "read the datastore URL from this file, to keep its password off the command line",
@@ -174,7 +175,7 @@ constexpr Option kOptions[] = {
      "/var/lib/muster"},
 };
 
-// A reload names these options first, in this order. The others follow as in the table.
+// A reload reports changes to these options first, in this order, and then follows kOptions.
 constexpr std::string_view kNamedFirst[] = {
     "name",        "cluster",      "bind",         "advertise", "forget-after",
     "join",        "join-timeout", "profile",      "tolerance", "restart-grace",
@@ -198,7 +199,7 @@ Config EffectiveConfig(const Config& config, const Settings& settings) {
     std::string& text = full.**field;
     if (text.empty() || option.shown == Option::kInUse) text = option.in_use(settings);
   }
-  // These do not follow from their value in use alone.
+  // The following options need more than their `in_use` value to be shown correctly.
   const bool is_interface = settings.address_rule && !config.advertise.empty();
   if (!is_interface) full.advertise = settings.advertise.ToString();
   if (!settings.no_address.ok()) full.advertise = config.advertise;
@@ -220,7 +221,7 @@ std::vector<std::string> FixedDifferences(const Settings& running, const Setting
     if (option.in_use == nullptr || option.in_use(running) == option.in_use(wanted)) continue;
     names.emplace_back(std::string_view(option.flag).substr(2));
   }
-  // What follows from the host's present addresses is no change of the settings.
+  // Ignore differences that result only from a change of the host's IP addresses.
   if (running.adds_ipv6 && wanted.adds_ipv6) std::erase(names, "bind");
   if (!running.address_rule && !wanted.address_rule && !wanted.no_address.ok()) {
     std::erase(names, "advertise");
