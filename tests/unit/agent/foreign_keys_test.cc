@@ -127,7 +127,7 @@ TEST(ForeignKeysTest, EachEquivalentOfATopLevelKeyExists) {
   }
 }
 
-TEST(ForeignKeysTest, AHintKeepsTheRestrictionsOfTheOriginal) {
+TEST(ForeignKeysTest, AHintPreservesTheRestrictionsOfTheOriginalSetting) {
   const auto remedy = [](KeyScope scope, const char* key) {
     return FindKeyHint(scope, key).value_or(KeyHint()).remedy;
   };
@@ -151,7 +151,7 @@ TEST(ForeignKeysTest, OtherKeysGetNoHint) {
   EXPECT_FALSE(FindKeyHint(kCheck, "weights").has_value());
 }
 
-TEST(ForeignKeysTest, ServicesAndChecksHaveKeysOfTheirOwn) {
+TEST(ForeignKeysTest, ServiceAndCheckTablesHaveTheirOwnKeyScope) {
   EXPECT_EQ(ScopeBelow("services"), kService);
   EXPECT_EQ(ScopeBelow("Check"), kCheck);
   EXPECT_EQ(ScopeBelow("tags"), std::nullopt);
