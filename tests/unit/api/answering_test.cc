@@ -25,7 +25,7 @@ class AnsweringTest : public testing::Test, protected ServiceHarness {
   const ExchangePtr stream_ = Get("/v1/queries?name=app.*");
 };
 
-TEST_F(AnsweringTest, AProgramGetsItsQueriesAndAnswersEachOnce) {
+TEST_F(AnsweringTest, AClientReceivesItsQueriesAndCanRespondToEachOnce) {
   EXPECT_EQ(stream_->content_type, "application/jsonl");
   EXPECT_EQ(stream_->Read(), "{\"type\":\"hello\"}\n");
   EXPECT_TRUE(backend.asking.takers.back().name.Matches("app.version"));
@@ -81,7 +81,7 @@ TEST_F(AnsweringTest, ABadReplyLeavesTheQueryOpen) {
   EXPECT_EQ(Answer("3-1", reply(256, kQueryBytesMax))->status(), 200);
 }
 
-TEST_F(AnsweringTest, TheStreamNeedsAName) {
+TEST_F(AnsweringTest, TheStreamRequiresAValidNamePattern) {
   for (const char* query : {"", "?name=", "?name=["}) {
     EXPECT_EQ(Get(std::string("/v1/queries") + query)->status(), 400) << query;
   }
@@ -89,7 +89,7 @@ TEST_F(AnsweringTest, TheStreamNeedsAName) {
   EXPECT_EQ(backend.asking.takers.size(), 1u);
 }
 
-TEST_F(AnsweringTest, QueriesFailIfTheProgramDoesNotRead) {
+TEST_F(AnsweringTest, QueriesFailIfTheClientDoesNotReadItsStream) {
   for (uint64_t id = 1; id <= 64; ++id) Arrive(id, std::string(kQueryBytesMax, 'x'));
   ASSERT_EQ(backend.asking.answers.size(), 1u);
   EXPECT_EQ(backend.asking.answers[64].detail, "its application is not reading queries");

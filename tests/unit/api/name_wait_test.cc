@@ -138,7 +138,7 @@ TEST_F(NameWaitTest, AClientThatRetriesIsRejectedOnlyIfItNeedsThePeers) {
   EXPECT_EQ(Get("/v1/status?wait=1s&index=0")->status(), 200);
 }
 
-TEST_F(NameWaitTest, ARequestJustBeforeTheAdmissionGetsNoIncompleteList) {
+TEST_F(NameWaitTest, ARequestJustBeforeTheJoinGets503InsteadOfAnIncompleteList) {
   auto call = std::make_shared<FakeExchange>("GET", "/v1/services");
   call->sent.retries = true;
   service.HandleRequest(call);

@@ -31,7 +31,7 @@ class AskingTest : public testing::Test, protected ServiceHarness {
     backend.AddMember("web-1").tags = {{"role", "web"}, {"zone", "a"}};
     backend.AddMember("db-1").tags = {{"role", "db"}};
   }
-  // `more`: further fields, each after a comma.
+  // `more` has additional JSON fields, each preceded by a comma.
   ExchangePtr Ask(const std::string& more = "", const std::string& query = "") {
     return Call("POST", "/v1/queries" + query, R"({"name": "version")" + more + "}");
   }
@@ -122,7 +122,7 @@ TEST(QueryShapes, EachStatusHasAResultNameAndItsOwnDetail) {
   EXPECT_FALSE(ResultShape({.detail = "odd"}).detail);
 }
 
-TEST_F(AskingTest, ChoosesEachMemberThatIsUpOnce) {
+TEST_F(AskingTest, FiltersSelectLiveMembersWithoutDuplicates) {
   backend.AddMember("web-3").state = wire::State::kSuspect;
   backend.AddMember("web-4").state = wire::State::kAway;
   backend.AddMember("web-5").state = wire::State::kFailed;
@@ -218,7 +218,7 @@ TEST_F(AskingTest, AHeartbeatDetectsADisconnectedClientAndCancelsItsQuery) {
   EXPECT_TRUE(last().handle.expired());
 }
 
-TEST_F(AskingTest, AStopEndsAStreamWithoutItsLastLine) {
+TEST_F(AskingTest, AnAgentShutdownEndsAStreamWithoutItsSummaryLine) {
   const ExchangePtr ended = Ask("", "?stream=1");
   AnswerAll("x");
   const ExchangePtr open = Ask("", "?stream=1");
@@ -230,7 +230,7 @@ TEST_F(AskingTest, AStopEndsAStreamWithoutItsLastLine) {
   EXPECT_EQ(ReadEvents(ended).back()["answered"], 4);
 }
 
-TEST_F(AskingTest, ManyMembersAreChosenInSlicesAndWrittenAsTheClientReads) {
+TEST_F(AskingTest, ALargeQuerySelectsMembersAndWritesResultsIncrementally) {
   for (int i = 0; i < 2000; ++i) backend.AddMember(absl::StrCat("m", i));
   const auto call = std::make_shared<FakeExchange>("POST", "/v1/queries");
   call->sent.body = R"({"name": "version"})";
@@ -243,7 +243,7 @@ TEST_F(AskingTest, ManyMembersAreChosenInSlicesAndWrittenAsTheClientReads) {
   EXPECT_EQ(ParseJson(call->Read()).value()["results"].size(), 2004u);
 }
 
-// Has ten pieces of ten bytes.
+// A response that consists of ten pieces of ten bytes each.
 class TenPieces : public LazyAnswer {
  public:
   using LazyAnswer::LazyAnswer;

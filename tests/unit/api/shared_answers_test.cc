@@ -54,7 +54,7 @@ class SharedAnswers : public testing::Test, protected ServiceHarness {
     exchange->sent.if_none_match = last->answer->etag;
     return Send(exchange);
   }
-  // The bytes of an answer that are not in the memory of the other one.
+  // Counts the bytes of the response to `call` that share no memory with the response to `other`.
   static size_t OwnBytes(const ExchangePtr& call, const ExchangePtr& other) {
     std::set<const char*> known;
     for (const absl::string_view chunk : other->answer->body.Chunks()) known.insert(chunk.data());
@@ -215,7 +215,7 @@ TEST_F(SharedAnswers, AReaderCanWaitForAMemberThatIsNotThereYet) {
   EXPECT_EQ(waiting->body()["name"], "n9");
 }
 
-TEST_F(SharedAnswers, AVersionFromAnotherListIsNeverTakenForUpToDate) {
+TEST_F(SharedAnswers, AVersionFromAnotherListIsNeverTreatedAsCurrent) {
   Get("/v1/members?name=n2");
   SetTag(1, "for a moment");
   const auto seen = Get("/v1/members");

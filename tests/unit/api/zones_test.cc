@@ -10,7 +10,7 @@
 #include "src/api/zones/census.h"
 #include "tests/unit/api/fakes.h"
 
-// When a zone is lost, and what the agent's answers then say.
+// Tests the detection of a lost zone, and how the API reports it.
 
 namespace muster::api {
 namespace {
@@ -21,7 +21,7 @@ class LostZones : public testing::Test, protected ServiceHarness {
   static constexpr char kAms[] =
       "zone ams: all 3 members failed at 07:35:22 UTC; its network link or its power may be down";
 
-  // This agent and n2 are in fra.
+  // This agent and n2 are in the zone "fra".
   LostZones() {
     backend.status_view.tolerance = Duration::Seconds(4);
     backend.status_view.join = core::JoinState::kJoined;
@@ -40,7 +40,7 @@ class LostZones : public testing::Test, protected ServiceHarness {
             wire::Reason reason = wire::Reason::kHostUnreachable) {
     for (const int64_t second : seconds) Add(zone, wire::State::kFailed, second, reason);
   }
-  // One finding on each line.
+  // Returns one line for each lost zone.
   std::string Found() const {
     std::string text;
     for (const LostZone& lost : FindLostZones(backend, backend.status())) {
@@ -87,7 +87,7 @@ TEST_F(LostZones, SingleScatteredOrPlannedFailuresAreNotAZoneLoss) {
   EXPECT_EQ(Found(), "");
 }
 
-TEST_F(LostZones, TheOwnZoneIsNeverLost) {
+TEST_F(LostZones, TheLocalZoneIsNeverReportedAsLost) {
   backend.members[0].state = backend.members[1].state = wire::State::kAway;
   Fail("fra", {0, 0});
   EXPECT_EQ(Found(), "");
@@ -138,7 +138,7 @@ TEST_F(LostZones, TheSuggestedCauseFollowsTheFailureReasonsOfTheMembers) {
       "packets");
 }
 
-TEST_F(LostZones, IfAllOtherZonesGoAtOnceTheOwnLinkIsSuspected) {
+TEST_F(LostZones, TheLocalLinkIsSuspectedIfAllOtherZonesFailTogether) {
   Fail("ams", {0, 0});
   Fail("lon", {1, 1});
   const auto whys = [this] {
@@ -215,7 +215,7 @@ TEST_F(LostZones, MetricsEscapeZoneNames) {
   EXPECT_TRUE(HasSample(R"(muster_zone_lost{zone="fra"} 0)"));
 }
 
-TEST_F(LostZones, TheNumberOfSeriesHasALimit) {
+TEST_F(LostZones, ZonesBeyondTheLabelLimitShareOneMetricLabel) {
   for (int zone = 1000; zone < 2000; ++zone) Fail("z" + std::to_string(zone), {0, 0});
   const std::string text = MetricsText(backend, {}, {});
   size_t series = 0;
