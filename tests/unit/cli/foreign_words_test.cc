@@ -18,8 +18,8 @@ namespace {
 struct ForeignLine {
   const char* typed;
   const char* meant;
-  const char* fact = "";       // a part of it
-  const char* page = nullptr;  // of the manual
+  const char* fact = "";       // a substring of the error's explanation
+  const char* page = nullptr;  // the manual page that the error links to
 };
 
 constexpr ForeignLine kSerfLines[] = {

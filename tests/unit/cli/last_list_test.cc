@@ -26,7 +26,7 @@ class LastListTest : public testing::Test {
   void Up(int64_t second, const std::string& up, const std::string& draining = "") {
     list_.Note(Second(second), All(up), All(up), All(draining));
   }
-  // What the feed lists, if these instances fail their check.
+  // Returns the instances that the feed keeps if those in `failing` fail their health checks.
   std::string Listed(const std::string& failing, std::vector<ListedInstance> others = {}) {
     for (const Instance& each : All(failing)) others.push_back({each, Phase::kBroken, {}, true});
     list_.Review(others);
@@ -141,7 +141,7 @@ TEST_F(LastListTest, ASecondServiceNameOfTheSameApplicationIsNotATakeover) {
   EXPECT_EQ(Listed("12", {Other('1', Phase::kHealthy, 20), Other('2', Phase::kHealthy, 20)}), "12");
 }
 
-TEST_F(LastListTest, TwoNamesThatStartTogetherAreNoTakeover) {
+TEST_F(LastListTest, TwoServicesThatStartTogetherOnOneAddressAreNotATakeover) {
   Up(0, "1");
   Up(10, "");
   const ListedInstance own = {Of('1'), Phase::kStarting, Second(11)};
@@ -149,7 +149,7 @@ TEST_F(LastListTest, TwoNamesThatStartTogetherAreNoTakeover) {
   EXPECT_EQ(Listed("1", {Other('1', Phase::kHealthy, 20)}), "1");
 }
 
-TEST_F(LastListTest, AFormerServiceTakesOverOnlyWhenItReturns) {
+TEST_F(LastListTest, AnEarlierServiceAtTheAddressTakesOverOnlyWhenItRecovers) {
   Up(0, "1");
   Up(10, "");
   EXPECT_EQ(Listed("", {Other('1', Phase::kBroken, -5)}), "1");

@@ -71,7 +71,7 @@ class QueryTest : public AskingTest {
   }
 };
 
-TEST_F(QueryTest, TheLargestGroupComesFirst) {
+TEST_F(QueryTest, EqualResponsesAreGroupedWithTheLargestGroupFirst) {
   Script({Answered("web-3", "1.3\n"), Answered("web-10", "1.4\n"), Answered("web-2", "1.4")});
   EXPECT_EQ(OutputOf("query v"),
             "COUNT  MEMBERS        RESULT    RESPONSE\n"
@@ -147,7 +147,7 @@ TEST_F(QueryTest, EachKindOfResultIsListedAndExplained) {
   }
 }
 
-TEST_F(QueryTest, ASilentMemberGivesExitCode4InEachFormat) {
+TEST_F(QueryTest, AnUnresponsiveMemberGivesExitCode4InEachFormat) {
   const Results results = {Answered("a", "ok"), Missed("b", "silent"), Missed("c", "failed")};
   Script(results);
   const std::string whole = BodyOf(api::QueryAnswer{"v", 3, 1, true, results, "in doubt"});
@@ -178,7 +178,7 @@ TEST_F(QueryTest, OneDifferingResponseAmongTenThousandIsShown) {
   EXPECT_TRUE(HasPart(OutputOf("query v -o wide"), "n9999, n10000\n  | new\n\n1 answered: n77\n"));
 }
 
-TEST_F(QueryTest, ALongAnswerIsShownWhereItDiffers) {
+TEST_F(QueryTest, ALongResponseIsShownWhereItDiffers) {
   const std::string usual = NumberedLines(100);
   std::string odd = usual;
   odd.replace(odd.find("line 57"), 4, "LINE");
@@ -195,7 +195,7 @@ TEST_F(QueryTest, ALongAnswerIsShownWhereItDiffers) {
   EXPECT_EQ(CountOf(OutputOf("query v -o wide"), "  | "), 200u);
 }
 
-TEST_F(QueryTest, OneLineOf64KiBFitsTheWindow) {
+TEST_F(QueryTest, A64KiBLineIsFittedToTheTerminalWidth) {
   const std::string usual(api::kQueryBytesMax, 'x');
   Script({Answered("a", usual), Answered("b", usual.substr(1) + "y")});
   OnTerminal(60);
@@ -219,7 +219,7 @@ TEST_F(QueryTest, BinaryAndControlBytesAreEscapedAndResponsesStayDistinguishable
   EXPECT_TRUE(HasPart(OutputOf("query v"), "-o jsonl prints binary responses in full"));
 }
 
-TEST_F(QueryTest, AStreamWithoutItsEndIsAnError) {
+TEST_F(QueryTest, AStreamWithoutItsSummaryLineIsAnError) {
   const std::string first = LinesOf({Answered("a", "ok")});
   const auto then = [&](const absl::Status& error) {
     agent_.On("STREAM /v1/queries", Reply{.body = first, .error = error});

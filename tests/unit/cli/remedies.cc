@@ -12,7 +12,7 @@
 namespace muster::cli {
 namespace {
 
-// As a shell splits it, up to the end of the command.
+// Splits the first command in `text` into words, as a shell would.
 std::vector<std::string> WordsOfRemedy(const std::string& text) {
   std::vector<std::string> words(1);
   char quote = 0;
@@ -46,7 +46,7 @@ void ExpectParses(const std::string& arguments, const std::string& said) {
 
 }  // namespace
 
-// A command stands in quotes, or after a colon.
+// A suggested command is recognized if it is quoted, or follows a colon.
 void ExpectRemediesParse(const std::string& said) {
   const std::string program = "muster ";
   for (const absl::string_view part : absl::StrSplit(said, '\n')) {

@@ -22,7 +22,7 @@ sim::Plan PlanWith(int members) {
   return plan;
 }
 
-TEST(SimCostTest, FitsMeasuredRuns) {
+TEST(SimCostTest, EstimatesMatchMeasuredTimeAndMemory) {
   struct Measured {
     int members;
     double seconds, mib;
@@ -65,7 +65,7 @@ TEST(MemoryRoomTest, TheTightestLimitCounts) {
   EXPECT_EQ(after("sys/fs/cgroup/a/b/memory.max", "max\n"), machine);
   after("sys/fs/cgroup/a/memory.stat", "anon 1000\nfile 50000\n");
   EXPECT_EQ(after("sys/fs/cgroup/a/memory.max", "90000\n"), "89000 the memory limit of the cgroup");
-  // A container sees its own group at the top.
+  // Inside a container, its own cgroup is the root.
   EXPECT_EQ(after("sys/fs/cgroup/memory/memory.limit_in_bytes", "80000\n"),
             "80000 the memory limit of the cgroup");
   after("proc/self/status", "VmSize:\t 10 kB\nVmData:\t 2 kB\n");

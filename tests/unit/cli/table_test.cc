@@ -11,7 +11,7 @@
 namespace muster::cli {
 namespace {
 
-// So many characters that take two columns each.
+// Returns `count` characters that are two columns wide each.
 std::string Wide(int count) {
   std::string text;
   while (count-- > 0) text += "\u6771";

@@ -19,7 +19,7 @@ std::string Times(const std::string& text, int count) {
   return all;
 }
 
-// A string that is misread would hide the key behind it, or its content would count.
+// If the scanner misjudged the end of a string, it would miss the next key or count the content.
 TEST(TomlLimitsTest, NestingIsNotCountedInsideStringsAndComments) {
   const std::string marks = Times(".[{", 40);
   const std::string deep = Times("a.", 40) + "a = 1";

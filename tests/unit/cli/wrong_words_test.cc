@@ -12,7 +12,7 @@
 namespace muster::cli {
 namespace {
 
-// Blanks separate the words.
+// Splits `line` at spaces, and returns the error from parsing it.
 Failure RefusalOfLine(const std::string& line) {
   const Parsed parsed =
       ParseCommandLine({absl::StrSplit(line, ' '), [](const std::string&) { return std::nullopt; },
@@ -72,7 +72,7 @@ TEST(WrongWordsTest, TheErrorNamesTheWrongWord) {
   EXPECT_TRUE(HasPart(RefusalOfLine("logs").fact, "journalctl -u muster"));
 }
 
-// Without it, the remedy would hit this host.
+// Without the member name, the suggested command would act on this host.
 TEST(WrongWordsTest, AHintNeverDropsTheMemberNameFromACommand) {
   EXPECT_EQ(RefusalOfLine("stop web-2").remedy, "muster force-leave --evict web-2");
   EXPECT_EQ(RefusalOfLine("stop web-2 web-3").remedy, "muster leave --help");

@@ -6,7 +6,7 @@
 
 #include "tests/unit/cli/fake_agent.h"
 
-// A lost zone in `muster history` and `muster status`.
+// Tests how `muster history` and `muster status` report a lost zone.
 
 namespace muster::cli {
 namespace {
@@ -63,7 +63,7 @@ class ZoneHistory : public CommandTest {
   api::MembersAnswer members_;
 };
 
-TEST_F(ZoneHistory, TheLossAndTheReturnAreOneIncident) {
+TEST_F(ZoneHistory, TheLossAndTheRecoveryAreOneIncident) {
   Change(0, "ams1", "suspected", "alive", "suspect");
   Fail(4, "ams1");
   Fail(15, "ams2");
@@ -74,7 +74,7 @@ TEST_F(ZoneHistory, TheLossAndTheReturnAreOneIncident) {
   EXPECT_TRUE(HasPart(History(" -o wide"), "all 2 members failed (ams1, ams2); its network link"));
 }
 
-TEST_F(ZoneHistory, EachLossHasItsLine) {
+TEST_F(ZoneHistory, RepeatedAndSimultaneousLossesAreListedSeparately) {
   for (const int second : {0, 30}) {
     for (const char* name : {"ams1", "lon1", "ams2", "lon2", "par1"}) Fail(second, name);
     for (const char* name : {"ams1", "lon1", "ams2", "lon2", "par1"}) Return(second + 10, name);
@@ -105,7 +105,7 @@ TEST_F(ZoneHistory, AZoneIsNotLostIfOneOfItsMembersWasUpAtTheTime) {
   EXPECT_EQ(Losses(), 0u);
 }
 
-TEST_F(ZoneHistory, FailuresFarApartAreNoLoss) {
+TEST_F(ZoneHistory, FailuresFarApartInTimeAreNotAZoneLoss) {
   Fail(0, "ams1");
   Fail(600, "ams2");
   EXPECT_EQ(Losses(), 0u);
@@ -125,7 +125,7 @@ TEST_F(ZoneHistory, TheHistoryOfOneMemberNamesTheLossToo) {
   EXPECT_TRUE(HasPart(History(" ams1"), kLost));
 }
 
-TEST_F(ZoneHistory, TheNameIsEscaped) {
+TEST_F(ZoneHistory, ControlCharactersInAZoneNameAreEscaped) {
   Fail(0,
        "\x1b"
        "1");

@@ -47,7 +47,7 @@ class StopSequenceTest : public testing::Test {
                      [this](pid_t id, int) { signalled_.push_back(id); }};
 };
 
-TEST_F(StopSequenceTest, EachGenerationGetsTheSignalOnceAndAlone) {
+TEST_F(StopSequenceTest, SignalsOneLevelOfTheProcessTreeAtATimeAndEachOnlyOnce) {
   const ProcessTree master = Server(12, {Server(13)});
   EXPECT_EQ(Begin({Plain(kCommand, {Plain(11, {master}), WithHandler(20)})}), Ids{kCommand});
   EXPECT_EQ(AfterOrphaning({Plain(11, {master}), WithHandler(20)}), Ids{11});
@@ -76,7 +76,7 @@ TEST_F(StopSequenceTest, TheSidecarOfAServerWithoutAWrapperIsStopped) {
   EXPECT_EQ(AfterOrphaning({WithHandler(20)}), Ids{20});
 }
 
-TEST_F(StopSequenceTest, TimeAloneNeverBypassesTheCommand) {
+TEST_F(StopSequenceTest, ChildrenAreNotSignalledJustBecauseTheCommandIsSlowToExit) {
   const ProcessTrees trees = {Plain(kCommand, {Server(11)})};
   Begin(trees);
   stop_.Step(trees, now_ + Duration::Seconds(3600));
