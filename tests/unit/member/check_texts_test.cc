@@ -8,7 +8,7 @@
 namespace muster::member {
 namespace {
 
-TEST(CheckReports, TimesTravelAsAges) {
+TEST(CheckReports, TimestampsAreEncodedRelativeToTheSendTime) {
   const TimePoint sent = TimePoint::FromMicros(50'000'000);
   const TimePoint received = TimePoint::FromMicros(900'000'000);
   model::CheckReport report;
@@ -21,7 +21,7 @@ TEST(CheckReports, TimesTravelAsAges) {
   EXPECT_EQ(read->front().checked_at, TimePoint());
 }
 
-TEST(CheckReports, TheLargestReportsOfAHostAreCutToOneResponse) {
+TEST(CheckReports, TheLargestReportsOfAHostAreTruncatedToFitOneResponse) {
   const std::string text(model::CheckFailure::kTextBytesMax, 'x');
   model::CheckReport report;
   report.check = text;

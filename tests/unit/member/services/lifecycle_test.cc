@@ -56,7 +56,7 @@ TEST_F(LifecycleTest, AnOutageCountsOnceIfTheCheckFailsBeforeTheCrashIsReported)
   EXPECT_EQ(condition(), (model::Condition{.phase = Phase::kBroken, .crashes = 1}));
 }
 
-TEST_F(LifecycleTest, OutagesThatOnlyACheckSeesAreCountedFromTheSecondOn) {
+TEST_F(LifecycleTest, OutagesDetectedOnlyByAHealthCheckAreReportedIfTheyRepeat) {
   for (const int expected : {0, 2, 3}) {
     life_.Checked(now_, true, kNone);
     life_.Checked(now_, false, kNone);
@@ -65,7 +65,7 @@ TEST_F(LifecycleTest, OutagesThatOnlyACheckSeesAreCountedFromTheSecondOn) {
   }
 }
 
-TEST_F(LifecycleTest, TheCountIsCappedAndEndsAfterTenQuietMinutes) {
+TEST_F(LifecycleTest, TheCrashCountIsCappedAndResetsAfterTenQuietMinutes) {
   for (int i = 0; i < 20; ++i) {
     Pass(Lifecycle::kForgetCrashesAfter - Duration::Seconds(1));
     Begin(false);
