@@ -43,7 +43,7 @@ Error CauseOfCommand(const std::string& command, CheckResult::Kind kind, int num
   return FindCause({CheckTarget::Kind::kExec, command}, Address(), result, nullptr);
 }
 
-TEST(ListenersTest, ReadsTheTablesOfTheKernel) {
+TEST(ListenersTest, ParsesTheKernelsSocketTables) {
   const Listeners ipv4 =
       ListenersIn(std::string("  sl  local_address rem_address   st tx_queue rx_queue\n") +
                   kListeningRow + kConnectedRow + "   3: nonsense\n" +
@@ -72,7 +72,7 @@ TEST(ListenersTest, ReadsOnlyTheBeginningOfALongTable) {
   EXPECT_FALSE(ListenersIn(crowded).is_complete);
 }
 
-TEST(CheckCauseTest, NamesTheAddressOfAListener) {
+TEST(CheckCauseTest, ReportsAListenerOnTheWrongAddress) {
   const Error loopback = RefusalAt("10.0.1.11", {"127.0.0.1"});
   EXPECT_TRUE(loopback.Is(errors::kListensElsewhere));
   EXPECT_EQ(loopback.Line(),
@@ -87,7 +87,7 @@ TEST(CheckCauseTest, NamesTheAddressOfAListener) {
             "the service listens on [::]:8080 (IPv6 only), but this host advertises 10.0.1.11");
 }
 
-TEST(CheckCauseTest, ClaimsNoMoreThanTheListenersShow) {
+TEST(CheckCauseTest, ReportsAListenerFaultOnlyIfTheSocketTableProvesIt) {
   const Address where = *Address::Parse("10.0.1.11:8080");
   EXPECT_TRUE(RefusalAt("10.0.1.11", {"0.0.0.0:22"}).Is(errors::kNoListener));
   EXPECT_TRUE(RefusalAt("10.0.1.11", {"0.0.0.0", "::"}).Is(errors::kCheckFailed));
@@ -97,7 +97,7 @@ TEST(CheckCauseTest, ClaimsNoMoreThanTheListenersShow) {
   }
 }
 
-TEST(CheckCauseTest, KnowsAContainerThatLacksTheAdvertisedAddress) {
+TEST(CheckCauseTest, DetectsThatTheAdvertisedAddressIsNotLocal) {
   EXPECT_TRUE(IsLocalIp(*Address::Parse("127.0.0.1")));
   EXPECT_TRUE(RefusalAt("10.0.1.11", {"0.0.0.0"}, false).Is(errors::kAddressNotLocal));
   EXPECT_TRUE(RefusalAt("10.0.1.11", {"172.17.0.2"}, false).Is(errors::kAddressNotLocal));
@@ -127,7 +127,7 @@ TEST(CheckCauseTest, AUrlIsExplainedByTheAddressThatWasDialed) {
             "configure it to listen on 127.0.0.1 or on 0.0.0.0, or correct the URL");
 }
 
-TEST(CheckCauseTest, SaysWhyACommandCannotRun) {
+TEST(CheckCauseTest, ExplainsWhyACommandCannotRun) {
   const TempFolder folder;
   const auto fact = [](const std::string& command, int exit_code) {
     return CauseOfCommand(command, CheckResult::Kind::kExitCode, exit_code).fact;
@@ -142,7 +142,7 @@ TEST(CheckCauseTest, SaysWhyACommandCannotRun) {
   EXPECT_EQ(fact("sh -c false", 1), "");
 }
 
-TEST(CheckCauseTest, AFaultOfThisProcessIsNotBlamedOnTheService) {
+TEST(CheckCauseTest, ALocalSystemErrorIsNotBlamedOnTheService) {
   const auto cause = [](int number) {
     return CauseOfCommand("true", CheckResult::Kind::kSystemError, number);
   };
@@ -151,7 +151,7 @@ TEST(CheckCauseTest, AFaultOfThisProcessIsNotBlamedOnTheService) {
   EXPECT_EQ(cause(ENOENT).fact, "an exec: check needs /bin/sh, which is missing");
 }
 
-TEST(CheckCommandTest, FindsTheProgramOnlyIfThereIsNoDoubt) {
+TEST(CheckCommandTest, ExtractsTheProgramNameOnlyIfItIsUnambiguous) {
   EXPECT_EQ(ProgramOfCommand(" pg_isready -q"), "pg_isready");
   EXPECT_EQ(ProgramOfCommand("exec ./probe|cat"), "./probe");
   EXPECT_EQ(ProgramOfCommand("A='x y' B=\"/z\" /bin/probe"), "/bin/probe");

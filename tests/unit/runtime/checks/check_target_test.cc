@@ -22,7 +22,7 @@ Error FaultOfCheck(const std::string& text, const CheckOptions& options = {},
   return Error::Of(status);
 }
 
-TEST(ParseCheckTest, ReadsUrlsAsPeopleWriteThem) {
+TEST(ParseCheckTest, ParsesCommonUrlForms) {
   // The name, the port, the Host header and the path.
   for (const auto& [url, parts] : std::vector<std::pair<std::string, std::string>>{
            {"http://localhost:8080/health", "localhost 8080 localhost:8080 /health"},
@@ -45,7 +45,7 @@ TEST(ParseCheckTest, ReadsUrlsAsPeopleWriteThem) {
   EXPECT_EQ(ParseCheck("exec:curl -f http://x | grep ok")->kind, CheckTarget::Kind::kExec);
 }
 
-TEST(ParseCheckTest, MistakesAreNamed) {
+TEST(ParseCheckTest, EachInvalidCheckGetsASpecificError) {
   for (const std::string text : {"",
                                  "udp",
                                  "http:",
@@ -87,7 +87,7 @@ TEST(ParseCheckTest, NoErrorShowsAPasswordOrAQuery) {
   }
 }
 
-TEST(ParseCheckTest, AnOptionWithoutEffectIsAnErrorInTheWordsOfItsSource) {
+TEST(ParseCheckTest, AnIneffectiveOptionIsRejectedUnderTheNameThatTheUserWrote) {
   EXPECT_EQ(FaultOfCheck("http:/", {.ca = "/ca.pem"}).fact, "check-ca has no effect without HTTPS");
   EXPECT_EQ(FaultOfCheck("tcp", {.is_insecure = true}, CheckSource::kCommandLine).fact,
             "--check-insecure has no effect without HTTPS");
@@ -114,7 +114,7 @@ TEST(ParseCheckTest, ReadsTheHostAndTheStatuses) {
   }
 }
 
-TEST(CheckCaTest, TheApiGivesTextAndAllOthersNameAFile) {
+TEST(CheckCaTest, TheCaIsPemTextInTheApiAndAFilePathElsewhere) {
   const TempFolder folder;
   ASSERT_TRUE(MakeTestCertificate(folder / "", "ca", "127.0.0.1"));
   const std::string pem = *ReadCaFile(folder / "ca.crt");
@@ -142,7 +142,7 @@ TEST(CheckCaTest, TheApiGivesTextAndAllOthersNameAFile) {
   EXPECT_EQ(cause(folder.Write("big", std::string(kCaFileBytesMax + 1, ' '))), "file_too_large");
 }
 
-TEST(CheckReachTest, OnlyThisHostAndTheServiceAreInReach) {
+TEST(CheckReachTest, AnApiCheckMayOnlyTargetThisHostOrTheService) {
   const auto reaches = [](const char* url, const Address& service = {}) {
     return CheckReach(*ParseCheck(url, {}, CheckSource::kApi), service).ok();
   };
@@ -157,7 +157,7 @@ TEST(CheckReachTest, OnlyThisHostAndTheServiceAreInReach) {
   EXPECT_TRUE(reaches("http://203.0.113.9:81", *Address::Parse("203.0.113.9:80")));
 }
 
-TEST(ParseCheckTest, KnowsWhatAnOlderAgentMisreads) {
+TEST(ParseCheckTest, IdentifiesChecksThatAnOlderAgentWouldMisread) {
   for (const char* const text : {"", "tcp", "http:/", "http:/a//b", "exec:true"}) {
     EXPECT_FALSE(IsNewKindOfCheck(text, {})) << text;
   }

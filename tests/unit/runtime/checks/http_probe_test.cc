@@ -24,7 +24,7 @@
 namespace muster::runtime {
 namespace {
 
-// A port on 127.0.0.1. It is silent until Serve() is called.
+// An HTTP server on 127.0.0.1, which does not respond until Serve() is called.
 class WebServer {
  public:
   WebServer() {
@@ -40,7 +40,7 @@ class WebServer {
     close(fd_);
   }
 
-  // Answers with status 204. `certificate`: a path without ".crt"; empty for plain HTTP.
+  // Responds with status 204. `certificate` is a path without ".crt", or empty for plain HTTP.
   void Serve(const std::string& certificate) {
     thread_ = std::thread([this, certificate] {
       for (int client; (client = accept(fd_, nullptr, nullptr)) >= 0; close(client)) {
@@ -108,14 +108,14 @@ class HttpProbeTest : public testing::Test {
   WebServer server_;
 };
 
-TEST_F(HttpProbeTest, AStatusCanBeDemanded) {
+TEST_F(HttpProbeTest, ASpecificStatusCodeCanBeRequired) {
   server_.Serve("");
   EXPECT_EQ(Reason("http://localhost:" + Port(), {.status = "200,204"}), "");
   EXPECT_EQ(Reason("http:/", {.status = "200,401"}), "HTTP status 204, expected 200,401");
   EXPECT_EQ(Reason("https:/", {.is_insecure = true}), "the answer is not TLS");
 }
 
-TEST_F(HttpProbeTest, VerifiesTheSignerAndTheName) {
+TEST_F(HttpProbeTest, VerifiesTheCertificatesIssuerAndHostName) {
   const std::string ca = Certificate("web") + ".crt";
   server_.Serve(folder_ / "web");
   EXPECT_EQ(Reason("https:/", {.ca = ca}), "");
@@ -133,7 +133,7 @@ TEST_F(HttpProbeTest, AnExpiredCertificateFails) {
   EXPECT_EQ(Reason("https:/", {.ca = folder_ / "old.crt"}), "the certificate has expired");
 }
 
-TEST_F(HttpProbeTest, FollowsItsCaFile) {
+TEST_F(HttpProbeTest, ReloadsTheCaFileWhenItChanges) {
   server_.Serve(Certificate("web"));
   const CheckTarget target = *ParseCheck("https:/", {.ca = Certificate("ca") + ".crt"});
   HttpProbe probe(loop_.get(), &target);
@@ -156,7 +156,7 @@ TEST_F(HttpProbeTest, ChecksShareTheirParsedCertificates) {
   EXPECT_EQ(again.pem, "") << "the file is not read again";
 }
 
-TEST_F(HttpProbeTest, HandshakesThatHangHoldUpNoOtherCheck) {
+TEST_F(HttpProbeTest, HungHandshakesDoNotBlockOtherChecks) {
   const WebServer silent;
   server_.Serve(Certificate("web"));
   const CheckTarget target = *ParseCheck("https:/", {.is_insecure = true});
@@ -174,7 +174,7 @@ TEST_F(HttpProbeTest, HandshakesThatHangHoldUpNoOtherCheck) {
   EXPECT_EQ(reasons, std::vector<std::string>(64, "it was stopped"));
 }
 
-TEST(HttpAnswerTest, ReadsInPiecesAndNoMoreThanItsLimit) {
+TEST(HttpAnswerTest, ParsesIncrementallyAndRejectsInvalidOrEndlessHeaders) {
   HttpAnswer slow;
   for (const char byte : std::string("HTTP/1.1 100 Go\r\n\r\nHTTP/1.1 50")) {
     ASSERT_FALSE(slow.Add({&byte, 1}));
