@@ -7,7 +7,8 @@ namespace {
 
 // Descriptors reserved for gossip, health checks, handlers and files.
 constexpr size_t kAgentDescriptors = 512;
-// libmicrohttpd accepts up to this many connections before it closes those that they replace.
+// Extra descriptors for each listener, because libmicrohttpd accepts up to this many new
+// connections before it closes the ones that were evicted to make room.
 constexpr size_t kAcceptedAtOnce = 11;
 
 }  // namespace
