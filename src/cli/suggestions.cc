@@ -19,7 +19,7 @@
 namespace muster::cli {
 namespace {
 
-// The fixed values of flags, keyed by the placeholder in the flag's help text.
+// The fixed values of flags, keyed by the value's name in the flag's help text.
 constexpr std::pair<std::string_view, const char*> kValues[] = {
     {"FORMAT", "table wide json jsonl name address"},
     {"KIND", "nginx haproxy prometheus hosts"},

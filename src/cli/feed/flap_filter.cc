@@ -6,7 +6,8 @@
 namespace muster::cli {
 
 bool FlapFilter::Note(TimePoint now, bool is_up, bool is_draining, Record* record) {
-  // This precedes the change, so that a stable period counts even if no call observed its end.
+  // Do this before recording the new state, so that a stable period counts even if no call was made
+  // between its end and this change.
   if (record->flaps && record->is_up && now - record->since >= kSteadyAfter) {
     record->flaps = false;
     record->falls.resize(kFalls - 1);

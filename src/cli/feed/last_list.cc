@@ -170,7 +170,7 @@ std::vector<Instance> LastList::Review(const std::vector<ListedInstance>& all) {
       const bool starts_with_it = is_starting && other.member_id == record.instance.member_id &&
                                   (record.needs_aliases || each->phase == Phase::kStarting);
       if (other.service == record.instance.service) {
-        // With other tags, it may have another role, and may no longer match --tag.
+        // Require equal tags, because a retagged instance may have a new role or not match --tag.
         fails_check |=
             each->fails_check && KeyOf(other) == it->first && other.tags == record.instance.tags;
       } else if (starts_with_it || (record.needs_aliases && IsAlias(record, *each))) {

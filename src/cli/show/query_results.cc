@@ -129,7 +129,7 @@ Table ResultTable(const std::vector<ResultGroup>& groups) {
   return table;
 }
 
-// `columns`: as for RowsOfText().
+// Formats one group's response, wrapped at `columns` unless that is 0.
 std::string ResultBlock(const ResultGroup& group, const Output& output, size_t columns) {
   std::string text;
   const auto add = [&](const char* indent, const std::string& line, Paint paint) {
@@ -163,7 +163,7 @@ bool ComesFirst(const ResultGroup& a, const ResultGroup& b) {
 std::string ListNames(std::vector<std::string> names, size_t max) {
   std::ranges::sort(names, NaturalLess);
   if (names.size() <= max) return absl::StrJoin(names, ", ");
-  // "and 7 more" takes the room of two names.
+  // Show two names fewer than `max`, to leave room for a suffix such as "and 7 more".
   const size_t shown = std::max<size_t>(max, 3) - 2;
   const size_t rest = names.size() - shown;
   names.resize(shown);
