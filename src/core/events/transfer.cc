@@ -62,7 +62,7 @@ void Transfer::Run() {
   if (tools_.turn.now >= next()) tools_.streams.Close(stream_);
 }
 
-// ---- Giving ----
+// ---- Serving ----
 
 void Transfer::OnAsk(StreamId stream, const PageAsk& ask) {
   uint64_t after = ask.after;

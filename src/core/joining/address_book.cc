@@ -157,7 +157,7 @@ std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) con
   return left;
 }
 
-// ---- News ----
+// ---- Membership updates ----
 
 // The member table now supersedes our entries, unless it has only a nameless tombstone, which
 // cannot be saved to disk.

@@ -126,7 +126,7 @@ void Recall::OnChange(const Change& change) {
   if (earlier_.size() < kUptimeCandidatesMax) earlier_.push_back(member.id());
 }
 
-// Only a ping over TCP returns the uptime.
+// Asks the next member in `earlier_` for its uptime, over TCP, because UDP acks do not carry it.
 void Recall::AskUptime() {
   std::erase_if(earlier_,
                 [this](const HostId& id) { return !view_.Has(id) || !view_.Find(id)->is_up(); });
