@@ -47,7 +47,8 @@ bool HasLockWatcher(const std::string& data_directory) {
 
 void AwaitLockWatchers(const std::string& data_directory) {
   constexpr int kWaitMaxMs = 1000;
-  // A wrapper of the watcher, such as `sh -c` or `timeout`, must still pass on its exit code.
+  // Extra time for a wrapper of the watcher, such as `sh -c` or `timeout`, to pass on the exit
+  // code.
   constexpr int kWrapperMs = 100;
   const bool has_wrapper = FindWatcher(data_directory).l_len != kWithoutWrapper;
   for (int waited = 0; waited < kWaitMaxMs && HasLockWatcher(data_directory); ++waited) {

@@ -65,7 +65,7 @@ model::Queries::Handle QueryHub::MakeHandle(std::function<void()> end) {
   });
 }
 
-// The driver must not be called within a report.
+// Handling is deferred, because the driver must not be called while it delivers reports.
 void QueryHub::OnReports(const std::vector<core::QueryReport>& reports) {
   posts_.Post([this, later = reports]() mutable {
     for (core::QueryReport& report : later) HandleReport(std::move(report));
@@ -89,7 +89,8 @@ void QueryHub::HandleReport(core::QueryReport report) {
   }
   const auto found = asked_.find(report.id);
   if (found == asked_.end()) return;
-  const std::shared_ptr<const Listener> listener = found->second;  // it may drop its handle
+  // Copy the pointer, because the listener may destroy its own handle.
+  const std::shared_ptr<const Listener> listener = found->second;
   if (report.kind == Kind::kResult) {
     return listener->on_result(report.member, std::move(report.result));
   }
@@ -118,10 +119,10 @@ absl::StatusOr<model::Queries::Handle> QueryHub::Ask(core::asking::Query query, 
   if (!begun.ok()) return begun.status();
   asked_[*begun] = std::make_shared<const Listener>(std::move(listener));
   return MakeHandle([this, id = *begun] {
-    // The listener ends after the map has changed: it can own other handles.
+    // Destroy the listener only after it has left the map, because it may own other handles.
     const auto entry = asked_.extract(id);
     if (entry.empty()) return;
-    // A handle can end anywhere, also where the driver must not be called.
+    // Cancel later, because a handle may be destroyed where the driver must not be called.
     posts_.Post([this, id] { options_.run([&] { options_.port->Cancel(id); }).IgnoreError(); });
   });
 }
@@ -148,7 +149,7 @@ core::QueryResult QueryHub::ReportChecks(std::string_view payload) const {
 void QueryHub::Offer(uint64_t id) {
   const auto found = pending_.find(id);
   if (!is_open_ || found == pending_.end()) return;
-  Pending& pending = found->second;  // gone as soon as a taker has answered
+  Pending& pending = found->second;  // invalid once a handler has responded
   std::optional<Incoming> query = std::exchange(pending.waiting, std::nullopt);
   if (!query) return;
   const auto reply = [this, id](core::QueryResult result) { Finish(id, std::move(result)); };

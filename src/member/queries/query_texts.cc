@@ -17,7 +17,7 @@ struct SummaryMessage {
   static constexpr uint8_t kKind = 1;
   static constexpr uint64_t kUptimeMaxMs = uint64_t{100} * 366 * 24 * 3600 * 1000;
 
-  uint64_t uptime_ms = 0;  // stands for `summary.uptime`
+  uint64_t uptime_ms = 0;  // the wire form of `summary.uptime`
   model::MemberSummary summary = {};
 
   template <typename Fields>
@@ -70,7 +70,7 @@ struct CheckReportFields {
     VisitEnum(f, report.withheld);
   }
 
-  // Accepts the values of later versions.
+  // The range is not checked, so that values from newer versions are accepted.
   template <typename Enum>
   static void VisitEnum(auto& f, Enum& value) {
     auto number = static_cast<uint8_t>(value);
@@ -129,7 +129,7 @@ std::optional<model::MemberSummary> DecodeSummary(std::string_view data) {
 
 [[gnu::cold]] std::string EncodeCheckReports(const std::vector<model::CheckReport>& reports,
                                              TimePoint now) {
-  constexpr size_t kOtherFieldsBytesMax = 128;  // of one report
+  constexpr size_t kOtherFieldsBytesMax = 128;  // an upper bound on a report's remaining fields
   CheckReportsMessage message;
   size_t bytes = 0;
   for (const model::CheckReport& report : reports) {

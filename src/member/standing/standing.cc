@@ -122,7 +122,7 @@ std::optional<Finding> FindSeparation(const Facts& facts, State state) {
                    " has no peers, and its last join was rejected: ", refusal.Summary()),
       absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
                    "join again, or run 'muster restart' to keep running without peers")};
-  // The command may have been mistyped, and the agent does not retry it.
+  // The member list stays reliable, because the join may have been mistyped, and is not retried.
   finding.concerns_lists = false;
   return finding;
 }
