@@ -59,7 +59,7 @@ absl::Status SocketBinder::BindAllInterfaces() {
 void SocketBinder::Fit() {
   const bool with_ipv6 = has_ipv6_peer_ || !advertises_ipv4_;
   if (!config_.adds_ipv6 || with_ipv6 != udp_.bound().is_v4() || !ipv6_error_.ok()) return;
-  // It fails only if another program takes the port between two system calls.
+  // Rebinding fails only if another process takes the port between two system calls.
   MUSTER_CHECK(BindAllInterfaces().ok());
   LogInfo(DetailLine("sockets.moved", "listening on " + udp_.bound().ToString()));
 }

@@ -7,7 +7,7 @@
 namespace muster::runtime {
 namespace {
 
-// Both are 0 until the limit is raised.
+// The soft RLIMIT_NOFILE before and after RaiseDescriptorLimit(). Both are 0 until it is raised.
 rlim_t first_limit = 0;
 rlim_t raised_limit = 0;
 

@@ -22,8 +22,9 @@ constexpr rlim_t kTriedMax = 65'536;
 // Never destroyed: a thread can start a program while the process ends.
 std::vector<int>& given = *new std::vector<int>{STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
 
-// Visits at least all open descriptors. close_range() cannot list them, and it needs Linux 5.11 to
-// mark them. opendir() allocates, which the child of a process with threads must not do.
+// Calls `visit` for every open descriptor, and possibly for closed ones. It avoids close_range(),
+// which cannot list descriptors and needs Linux 5.11 to mark them close-on-exec, and opendir(),
+// because the child of a multithreaded process must not allocate.
 template <typename Visit>
 void ForEachDescriptor(const Visit& visit) {
   const int folder = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -8,7 +8,8 @@
 namespace muster::runtime {
 
 bool IsStandardErrorTheJournal() {
-  // DEVICE:INODE. A child whose standard error goes elsewhere inherits the variable, too.
+  // Compare the variable's DEVICE:INODE with standard error, because a child process inherits the
+  // variable even if its standard error is redirected.
   const char* stream = std::getenv("JOURNAL_STREAM");
   struct stat own = {};
   return stream != nullptr && fstat(STDERR_FILENO, &own) == 0 &&
