@@ -38,7 +38,7 @@ constexpr char kSlotMigrates[] =
     "wait for the slot migration to finish; if it was interrupted, complete it: redis-cli "
     "--cluster fix HOST:PORT";
 
-// Errors that are known by their first word.
+// Errors that are identified by their first word.
 constexpr RedisErrorRule kWords[] = {
     {"NOAUTH", errors::kDatastoreLogin, kAddLogin},
     {"WRONGPASS", errors::kDatastoreLogin, "correct the user and the password in the URL"},
@@ -64,15 +64,15 @@ constexpr RedisErrorRule kWords[] = {
      "start the failed nodes of the Redis Cluster; find them with: redis-cli CLUSTER NODES"},
 };
 
-// Errors that begin with ERR, and are known by a part of their text.
+// Errors that begin with ERR, and are identified by a substring.
 constexpr RedisErrorRule kTexts[] = {
     {"invalid password", errors::kDatastoreLogin, "correct the password in the URL"},
     {"operation not permitted", errors::kDatastoreLogin, kAddLogin},
     {"ACL failure in script", errors::kDatastoreForbidden},
     {"user executing the script can't", errors::kDatastoreForbidden},
-    // A script has removed one of its keys from a migrating slot, and then used it again.
+    // Redis returns this if a script deletes a key in a migrating slot, and then accesses it again.
     {"attempted to access a non local key", errors::kDatastoreNotReady, kSlotMigrates},
-    // The remedy avoids CONFIG SET, which would need a connection too.
+    // The suggested fix avoids CONFIG SET, because that command needs a free connection, too.
     {"max number of clients", errors::kTooManyClients,
      "stop other clients of the server, or raise maxclients in its config file and restart it",
      absl::StatusCode::kUnavailable},
@@ -167,7 +167,8 @@ Error RedisAuthError(std::string_view reply) {
   if (const RedisErrorRule* const meaning = FindRedisErrorRule(reply)) {
     const Error error = ErrorFromRule(
         *meaning, absl::StrCat("the server does not accept logins now: ", ToAbsl(meaning->sign)));
-    // Loading, too many clients or protected mode. The user and the password may be right.
+    // If the server is loading, has too many clients or is in protected mode, report that instead,
+    // because the credentials may be correct.
     if (error.kind == absl::StatusCode::kUnavailable ||
         error.kind == absl::StatusCode::kPermissionDenied)
       return error;

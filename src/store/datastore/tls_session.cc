@@ -94,7 +94,7 @@ const char* ClientCertificateRemedy(int result, const TlsSettings& settings) {
          "needs sslpassword";
 }
 
-// GnuTLS ends its texts with a period.
+// Converts a GnuTLS message for use inside a sentence, without its final period.
 std::string TlsWords(const char* text) {
   std::string words = text == nullptr ? "unknown alert" : text;
   if (words.ends_with('.')) words.pop_back();
