@@ -14,13 +14,13 @@ def lost_by(*members: object) -> list[str]:
 
 
 class Comparison(unittest.TestCase):
-    def test_additions_pass(self) -> None:
+    def test_added_fields_are_compatible(self) -> None:
         self.assertEqual(lost_by({"name": "n0"}, MEMBER | {"new": 1, "notes": ["a"]}), [])
 
-    def test_removals_fail(self) -> None:
+    def test_removed_fields_are_incompatible(self) -> None:
         for field in MEMBER:
             self.assertTrue(lost_by({name: MEMBER[name] for name in MEMBER if name != field}))
 
-    def test_changes_fail(self) -> None:
+    def test_changed_values_and_types_are_incompatible(self) -> None:
         self.assertTrue(lost_by(MEMBER | {"status": "up"}))
         self.assertTrue(lost_by(MEMBER | {"rtt_ms": "1"}))

@@ -81,7 +81,7 @@ class LargeValues(unittest.TestCase):
         host.install(program)
         host.start()
 
-    def test_1_all_members_get_them(self) -> None:
+    def test_1_all_members_get_large_values(self) -> None:
         self.assertEqual(send(self.sender, "small", b"on", "--wait=4")[0], 0)
         self.away.succeeds("restart")  # it has written the event
         self.away.kill()
@@ -98,7 +98,7 @@ class LargeValues(unittest.TestCase):
             expect_values(host, {"small": b"on", **VALUES})
         self.assertIn("(1048576 bytes)", self.holder.run("retained")[1])
 
-    def test_2_older_members_miss_nothing_else(self) -> None:
+    def test_2_older_members_miss_only_the_large_values(self) -> None:
         self.replace(self.back, self.old)
         self.replace(self.away, self.old)
         self.late.install(self.old)
@@ -111,7 +111,7 @@ class LargeValues(unittest.TestCase):
             expect_values(host, {"small": b"on"})
         self.assertNotIn("gap", story(self.late, "last"))
 
-    def test_3_they_are_named(self) -> None:
+    def test_3_doctor_and_send_name_the_older_members(self) -> None:
         agents.wait_for(lambda: [name for name in ("n3", "n4", "n5")
                                  if name not in versions_check(self.holder).get("finding", "")])
         check = versions_check(self.holder)
@@ -132,7 +132,7 @@ class LargeValues(unittest.TestCase):
                             and any(f'"{reason}"' in line for reason in UNREADABLE)]
             self.assertEqual(rejected, [], host.name)
 
-    def test_5_an_upgrade_brings_them(self) -> None:
+    def test_5_upgraded_members_get_the_large_values(self) -> None:
         values = {"small": b"on", "api": b"short", "full": VALUES["full"]}
         self.back.succeeds("restart")  # it has written the short value
         for host in self.away, self.late:

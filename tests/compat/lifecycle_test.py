@@ -338,7 +338,7 @@ class Patches(Hosts):
 
 
 class FirstRelease(Hosts):
-    def test_it_keeps_the_registrations_after_a_crash(self):
+    def test_the_first_release_restores_registrations_that_were_saved_with_a_crash(self):
         self.start_owner(self.new)
         self.put("api")
         crash = Application(self.owner, self.new, "crash")

@@ -39,7 +39,7 @@ class OlderCommands(unittest.TestCase):
         self.assertRegex(run.stderr, pattern)
 
     @timing.test(limit=1)  # an agent waits only 2 s for the greeting of a peer with a key
-    def test_join(self) -> None:
+    def test_join_errors_keep_their_hints(self) -> None:
         self.fails(1, "try: (name another|join a different) host[;:] the first", "join",
                    self.host.address)
         self.fails(1, "try: start an agent at that address", "join", "127.38.0.203")
@@ -47,7 +47,7 @@ class OlderCommands(unittest.TestCase):
         self.fails(1, f"then( run)?: muster join {sealed.address}:7946 --key-file FILE", "join",
                    sealed.address)
 
-    def test_restart(self) -> None:
+    def test_a_failed_restart_shows_its_cause(self) -> None:
         broken = f"{self.folder}/broken"
         with open(broken, "w", encoding="utf-8") as file:
             file.write(f'#!/bin/sh\nexec "{self.new}" "$@" --record-ttl=5\n')
@@ -56,7 +56,7 @@ class OlderCommands(unittest.TestCase):
                       "  try: write a number", "restart")
         self.fails(1, "did not start, so the old agent (runs on|is still running)", "restart")
 
-    def test_unknown_names(self) -> None:
+    def test_unknown_services_and_members_keep_their_hints(self) -> None:
         self.fails(3, "try: 'muster services' lists the services", "deregister", "web:1")
         self.fails(3, "try: list the names with 'muster members'", "member", "nobody")
 

@@ -43,7 +43,7 @@ class OwnAddresses(unittest.TestCase):
         host.install(program)
         host.start()
 
-    def test_1_an_older_member_misses_only_them(self) -> None:
+    def test_1_an_older_member_misses_only_services_with_their_own_address(self) -> None:
         self.owner.ask("PUT", "/v1/services/api:9000", {"status": "up"})
         self.owner.ask("PUT", "/v1/services/web:8080", {"address": OWN})
         expect(self.reader, self.both)
@@ -56,7 +56,7 @@ class OwnAddresses(unittest.TestCase):
         expect(self.older, self.plain)
         expect(self.reader, self.both if self.skips_them else self.plain)
 
-    def test_1_it_sees_maintenance_and_a_service_with_a_weight(self) -> None:
+    def test_1_an_older_member_sees_maintenance_and_a_service_with_a_weight(self) -> None:
         self.owner.ask("PUT", "/v1/services/api:9000", {"weight": 3})
         self.owner.succeeds("maintenance api:9000 --reason disk")
         draining = "/v1/services?status=draining"
@@ -73,7 +73,7 @@ class OwnAddresses(unittest.TestCase):
                                   capture_output=True)
             self.assertIn(b"requires Muster 0.11.0", done.stderr)
 
-    def test_2_the_agent_says_so(self) -> None:
+    def test_2_doctor_and_owner_name_the_older_member(self) -> None:
         checks = self.owner.ask("POST", "/v1/doctor")["checks"]
         row, = (check for check in checks if check["name"] == "service addresses")
         self.assertEqual(row["result"], "wrong")
@@ -83,19 +83,19 @@ class OwnAddresses(unittest.TestCase):
         self.assertEqual(notes, [] if self.skips_them else [("ok", True)])
         self.assertIn(self.older.name, self.owner.ask("GET", "/v1/owner/a?service=web")["warning"])
 
-    def test_3_the_upgrade_shows_them(self) -> None:
+    def test_3_an_upgraded_member_sees_services_with_their_own_address(self) -> None:
         self.replace(self.older, self.new)
         expect(self.older, self.both)
         expect(self.reader, self.both)
 
-    def test_4_after_a_rollback_they_are_absent(self) -> None:
+    def test_4_a_rollback_hides_services_with_their_own_address(self) -> None:
         self.replace(self.reader, self.old)
         expect(self.reader, self.plain)
         self.replace(self.owner, self.old)
         for host in self.owner, self.reader, self.older:
             expect(host, self.plain)
 
-    def test_5_they_return_with_the_upgrade(self) -> None:
+    def test_5_a_second_upgrade_restores_the_hidden_services(self) -> None:
         for host in self.reader, self.owner:
             self.replace(host, self.new)
         expect(self.reader, self.both)

@@ -12,7 +12,7 @@ from tests.harness import programs
 class Queries(unittest.TestCase):
     old = new = ""
 
-    def test_an_older_member_is_named_and_left_alone(self) -> None:
+    def test_an_older_member_is_reported_as_too_old_and_is_not_queried(self) -> None:
         cluster = self.enterContext(Cluster(self.new, False))
         asking, other, older = cluster.hosts[:3]
         for host, program in (asking, self.new), (other, self.new), (older, self.old):

@@ -28,16 +28,16 @@ class Record(unittest.TestCase):
             commit = (self.record / "commit").read_text()[:7]
             self.fail("\n".join([f"{commit} had these facts, and this version lacks them:", *lost]))
 
-    def test_names(self) -> None:
+    def test_recorded_names_still_exist(self) -> None:
         self.expect_all_of("names.txt", names.of_all(self.program, HERE.parents[1]))
 
     @timing.test(limit=STALL_LIMIT)
-    def test_answers(self) -> None:
+    def test_recorded_responses_are_still_returned(self) -> None:
         with steps.player_for(self.record, self.program) as player:
             self.expect_all_of("answers.txt", player.play("answers.steps"))
 
     @timing.test(limit=STALL_LIMIT)
-    def test_data_folders(self) -> None:
+    def test_recorded_data_directories_are_still_readable(self) -> None:
         found, recorded = steps.stored(self.record, self.program), facts.read(self.record / STORED)
         # A read of events or values that has not timed out cannot have been late.
         reads = {step: each for step, each in recorded.items()
@@ -48,7 +48,7 @@ class Record(unittest.TestCase):
 
 
 class RecordWithLibrary(Record):
-    def test_library(self) -> None:
+    def test_the_recorded_library_interface_still_exists(self) -> None:
         built = os.environ[library.TESTED]
         self.expect_all_of("library.txt", library.of_library(built, HERE.parents[1]))
 

@@ -68,11 +68,11 @@ class Tomorrow(unittest.TestCase):
         self.expect(lambda: len(answers()), 1)
         return parse(answers()[0][15])
 
-    def test_attribute_and_note(self):
+    def test_an_unknown_attribute_and_note_are_relayed(self):
         attributes = parse(self.record_at_far(self.member)[9])
         self.assertEqual((attributes[10], attributes[8]), (b"eu", 4))
 
-    def test_reason(self):
+    def test_an_unknown_reason_is_relayed(self):
         other = self.join(32, "other")
         other.send(self.near.address, tomorrow.GOSSIP,
                    other.record(LEFT_FOR_ANOTHER_REASON, number(11, 300)))
@@ -80,17 +80,17 @@ class Tomorrow(unittest.TestCase):
         record = self.record_at_far(other)
         self.assertEqual((record[4], record[11]), (LEFT_FOR_ANOTHER_REASON, 300))
 
-    def test_a_state_in_each_ack(self):
+    def test_an_ack_with_an_unknown_state_still_counts(self):
         self.member.in_acks = self.member.record(claim=7)
         self.near.expect_to_reach_all()
 
-    def test_message_type_and_guest(self):
+    def test_updates_in_a_message_of_an_unknown_type_are_applied(self):
         for counter, (kind, fields) in enumerate([(77, b""), (tomorrow.PART, number(23, 77))], 1):
             self.member.attributes = nested(7, nested(1, b"type") + nested(2, b"%d" % kind))
             self.member.send(self.near.address, kind, fields + self.member.record(counter << 7))
             self.expect(lambda: self.shown(self.far, "tomorrow")["tags"], {"type": str(kind)})
 
-    def test_events(self):
+    def test_an_event_with_an_unknown_field_or_encoding_does_not_block_later_ones(self):
         reader = agents.Connection(self.far.socket)
         self.addCleanup(reader.close)
         reader.request("GET", "/v1/events?type=user,gap")
@@ -113,7 +113,7 @@ class Tomorrow(unittest.TestCase):
         self.member.heard.clear()
         self.expect(is_passed_on, True)
 
-    def test_services(self):
+    def test_an_unknown_service_status_or_encoding_is_shown_as_unknown(self):
         def statuses():
             return [each["status"] for each in self.far.ask("GET", "/v1/services")["services"]]
         none_with_own_address = b"\0"

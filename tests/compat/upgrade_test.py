@@ -90,7 +90,7 @@ class Upgrade(unittest.TestCase):
         for host in self.cluster.hosts:
             self.expect_all_events(host.reader)
 
-    def test_3_each_folder_has_all_events(self):
+    def test_3_each_data_directory_has_all_events(self):
         for host in self.cluster.hosts:
             self.expect_all_events(clients.Reader(host, "all", "--from-start"))
             self.assertEqual(glob.glob(f"{host.data}/*.damaged*"), [])

@@ -30,7 +30,7 @@ class WhyService(unittest.TestCase):
             return "" if fits else f"{line}: exit code {seen}: {said}"
         agents.wait_for(mismatch)
 
-    def test_each_side_reports_what_it_can(self) -> None:
+    def test_why_explains_a_service_in_a_mixed_version_cluster(self) -> None:
         runners = []
         for host in self.new, self.old:
             command = host.command("run --service=shop:1 --every=200ms --failures=1 --drain=0s",

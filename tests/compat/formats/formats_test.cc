@@ -28,14 +28,14 @@ std::vector<Line> Recorded(std::string_view verb) {
   return lines;
 }
 
-TEST(Records, ResultsAreTheSame) {
+TEST(Records, ComputedValuesMatchTheRecordedOnes) {
   Results results = AllResults();
   for (const Line& line : Recorded("computes")) {
     EXPECT_EQ(results[line.name], line.value) << line.record << ": " << line.name;
   }
 }
 
-TEST(Records, MessagesAreWrittenAlike) {
+TEST(Records, MessagesAreEncodedToTheRecordedBytes) {
   Messages messages = AllMessages();
   for (const Line& line : Recorded("sends")) {
     EXPECT_EQ(absl::BytesToHexString(messages[line.name].bytes), line.value)
@@ -43,7 +43,7 @@ TEST(Records, MessagesAreWrittenAlike) {
   }
 }
 
-TEST(Records, MessagesAreReadWhole) {
+TEST(Records, RecordedMessagesAreDecodedAndReencodedUnchanged) {
   const Messages messages = AllMessages();
   for (const Line& line : Recorded("sends")) {
     ASSERT_TRUE(messages.contains(line.name)) << line.record << ": " << line.name;
