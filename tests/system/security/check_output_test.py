@@ -95,7 +95,7 @@ class CheckOutputTest(RackTest):
             assert any(b"HTTP status 503" in path.read_bytes() for path in files)
             assert [path for path in files if MARK.encode() in path.read_bytes()] == []
 
-    def test_with_encryption(self):
+    def test_who_may_read_check_output_with_encryption(self):
         hosts = self.start_hosts("on")
         self.expect_readers(hosts, "on")
         hosts[0].says("why shop", 0, f"Output {MARK}ofn3", "journalctl -u muster")
@@ -109,10 +109,10 @@ class CheckOutputTest(RackTest):
             assert MARK not in hosts[2].run(f"{line} -o json")[1], line
         self.expect_no_other_copy(hosts)
 
-    def test_while_unencrypted_members_are_accepted(self):
+    def test_who_may_read_check_output_while_unencrypted_members_are_accepted(self):
         self.expect_readers(self.start_hosts("accept"), "accept")
 
-    def test_without_encryption(self):
+    def test_who_may_read_check_output_without_encryption(self):
         hosts = self.start_hosts("off")
         self.expect_readers(hosts, "off")
         self.expect_no_other_copy(hosts)
