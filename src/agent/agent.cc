@@ -3,7 +3,10 @@
 #include <fcntl.h>
 #include <glog/logging.h>
 #include <malloc.h>
+#include <poll.h>
+#include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -55,6 +58,24 @@ bool HasSecrets(const Preparation& prepared) {
          settings.datastore.shown.find("sslcert=") != std::string::npos;
 }
 
+// Releases `lock`, and gives `muster leave` up to a second to exit; see member::LockWatch.
+void OutliveLockWatcher(const std::string& data_directory, store::Descriptor lock) {
+  constexpr int kWaitMaxMs = 1000;
+  // A script must still pass on the exit code, and it may overwrite the program. An exec releases
+  // the program file before it closes the lock.
+  const bool is_in_script = member::IsLockWatcherInScript(data_directory);
+  if (is_in_script) {
+    for (const int stop_signal : {SIGTERM, SIGINT, SIGHUP}) std::signal(stop_signal, SIG_IGN);
+    const std::array<char*, 1> no_variables = {};  // they can hold secrets
+    execle("/bin/sleep", "sleep", "1", nullptr, no_variables.data());
+  }
+  { const store::Descriptor released = std::move(lock); }
+  for (int waited = 0; waited < kWaitMaxMs; ++waited) {
+    if (!is_in_script && !member::HasLockWatcher(data_directory)) return;
+    poll(nullptr, 0, 1);
+  }
+}
+
 ExitCode CheckAndRun(const Config& config) {
   const Handover handover = Handover::Take();
   runtime::NoteGivenDescriptors();  // again: those that were handed over are our own
@@ -99,7 +120,7 @@ ExitCode CheckAndRun(const Config& config) {
     FlushLog();
     store::Descriptor lock(fcntl(agent->lock_fd(), F_DUPFD_CLOEXEC, 0));
     agent.reset();
-    member::ReleaseLockToWatchers(settings.data_dir, std::move(lock));
+    OutliveLockWatcher(settings.data_dir, std::move(lock));
   }
   return exit_code;
 }

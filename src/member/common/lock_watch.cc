@@ -1,13 +1,8 @@
 #include "src/member/common/lock_watch.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/file.h>
 #include <unistd.h>
-
-#include <array>
-#include <csignal>
-#include <utility>
 
 namespace muster::member {
 namespace {
@@ -27,14 +22,6 @@ struct flock FindWatcher(const std::string& data_directory) {
   mark.l_type = F_WRLCK;
   fcntl(file.get(), F_OFD_GETLK, &mark);
   return mark;
-}
-
-// Replaces this process by `sleep 1`. The kernel releases the program file first, and then closes
-// the descriptors. So a script can overwrite that file as soon as it sees the lock released.
-void SleepInAnotherProgram() {
-  for (const int stop_signal : {SIGTERM, SIGINT, SIGHUP}) signal(stop_signal, SIG_IGN);
-  const std::array<char*, 1> no_variables = {};  // they can hold secrets
-  execle("/bin/sleep", "sleep", "1", nullptr, no_variables.data());
 }
 
 }  // namespace
@@ -57,16 +44,8 @@ bool HasLockWatcher(const std::string& data_directory) {
   return FindWatcher(data_directory).l_type == F_RDLCK;
 }
 
-void ReleaseLockToWatchers(const std::string& data_directory, store::Descriptor lock) {
-  constexpr int kWaitMaxMs = 1000;
-  // A wrapper of the watcher, such as `sh -c` or `timeout`, must still pass on its exit code.
-  const bool has_wrapper = FindWatcher(data_directory).l_len != kWithoutWrapper;
-  if (has_wrapper) SleepInAnotherProgram();
-  { const store::Descriptor released = std::move(lock); }
-  for (int waited = 0; waited < kWaitMaxMs; ++waited) {
-    if (!has_wrapper && !HasLockWatcher(data_directory)) return;
-    poll(nullptr, 0, 1);
-  }
+bool IsLockWatcherInScript(const std::string& data_directory) {
+  return FindWatcher(data_directory).l_len != kWithoutWrapper;
 }
 
 }  // namespace muster::member

@@ -24,8 +24,7 @@ class LockWatch {
 
 // Whether a LockWatch exists for this data directory, in any process.
 bool HasLockWatcher(const std::string& data_directory);
-// Releases `lock`, the last descriptor that holds the lock, and gives the watchers up to a second to
-// exit. This may end the process with exit code 0, instead of returning.
-void ReleaseLockToWatchers(const std::string& data_directory, store::Descriptor lock);
+// Whether a watcher has a parent in the container, such as `sh -c` or `timeout`.
+bool IsLockWatcherInScript(const std::string& data_directory);
 
 }  // namespace muster::member
