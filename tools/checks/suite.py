@@ -147,7 +147,7 @@ def _set_up(packages: str) -> bool:
 
 
 def _run_script(stage: str, command: str, environment: dict[str, str]) -> tuple[Count, float]:
-    """Returns the result and the seconds it took. Like a Bazel test, the script writes JUnit XML."""
+    """Returns the result and its duration. Like a Bazel test, the script writes JUnit XML."""
     start = time.monotonic()
     program, *arguments = command.split()
     # A pipe would stay open for as long as any child of the script runs.
@@ -161,8 +161,9 @@ def _run_script(stage: str, command: str, environment: dict[str, str]) -> tuple[
         except subprocess.TimeoutExpired:
             status = "TIMEOUT"
         log.seek(0)
-        return results.count_cases(program, status, xml.read(), log.read(),
-                                   lambda _: f"tools/test {stage}"), time.monotonic() - start
+        count = results.count_cases(program, status, xml.read(), log.read(),
+                                    lambda _: f"tools/test {stage}")
+    return count, time.monotonic() - start
 
 
 def main(arguments: list[str]) -> int:
