@@ -60,18 +60,20 @@ bool HasSecrets(const Preparation& prepared) {
 
 // Releases `lock`, and gives `muster leave` up to a second to exit; see member::LockWatch.
 void OutliveLockWatcher(const std::string& data_directory, store::Descriptor lock) {
-  constexpr int kWaitMaxMs = 1000;
-  // A script must still pass on the exit code, and it may overwrite the program. An exec releases
-  // the program file before it closes the lock.
-  const bool is_in_script = member::IsLockWatcherInScript(data_directory);
-  if (is_in_script) {
+  // A script needs another 0.1 s to pass on the exit code, and it may overwrite the program. So a
+  // shell does the waiting: an exec releases the program file before it closes the lock.
+  if (const std::optional<pid_t> watcher = member::LockWatcherInScript(data_directory)) {
+    constexpr char kWait[] =
+        "n=0; while [ -d /proc/$1 ] && [ $((n += 1)) -le 100 ]; do sleep 0.01; done; "
+        "sleep 0.1; exit 0";
     for (const int stop_signal : {SIGTERM, SIGINT, SIGHUP}) std::signal(stop_signal, SIG_IGN);
     const std::array<char*, 1> no_variables = {};  // they can hold secrets
-    execle("/bin/sleep", "sleep", "1", nullptr, no_variables.data());
+    execle("/bin/sh", "sh", "-c", kWait, "sh", std::to_string(*watcher).c_str(), nullptr,
+           no_variables.data());
   }
   { const store::Descriptor released = std::move(lock); }
-  for (int waited = 0; waited < kWaitMaxMs; ++waited) {
-    if (!is_in_script && !member::HasLockWatcher(data_directory)) return;
+  constexpr int kWaitMaxMs = 1000;
+  for (int waited = 0; waited < kWaitMaxMs && member::HasLockWatcher(data_directory); ++waited) {
     poll(nullptr, 0, 1);
   }
 }

@@ -31,7 +31,7 @@ LockWatch::LockWatch(const std::string& data_directory) : file_(OpenLockFile(dat
   struct flock mark {};
   mark.l_type = F_RDLCK;
   mark.l_len = getppid() == 0 ? kWithoutWrapper : 0;  // the parent is outside the container
-  is_active_ = file_.get() >= 0 && !IsReleased() && fcntl(file_.get(), F_OFD_SETLK, &mark) == 0;
+  is_active_ = file_.get() >= 0 && !IsReleased() && fcntl(file_.get(), F_SETLK, &mark) == 0;
 }
 
 bool LockWatch::IsReleased() const {
@@ -44,8 +44,10 @@ bool HasLockWatcher(const std::string& data_directory) {
   return FindWatcher(data_directory).l_type == F_RDLCK;
 }
 
-bool IsLockWatcherInScript(const std::string& data_directory) {
-  return FindWatcher(data_directory).l_len != kWithoutWrapper;
+std::optional<pid_t> LockWatcherInScript(const std::string& data_directory) {
+  const struct flock mark = FindWatcher(data_directory);
+  if (mark.l_type != F_RDLCK || mark.l_len == kWithoutWrapper) return std::nullopt;
+  return mark.l_pid;
 }
 
 }  // namespace muster::member

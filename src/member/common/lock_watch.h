@@ -1,5 +1,8 @@
 #pragma once
 
+#include <sys/types.h>
+
+#include <optional>
 #include <string>
 
 #include "src/store/disk/durable_file.h"
@@ -24,7 +27,7 @@ class LockWatch {
 
 // Whether a LockWatch exists for this data directory, in any process.
 bool HasLockWatcher(const std::string& data_directory);
-// Whether a watcher has a parent in the container, such as `sh -c` or `timeout`.
-bool IsLockWatcherInScript(const std::string& data_directory);
+// The process of a watcher that has a parent in the container, such as `sh -c` or `timeout`.
+std::optional<pid_t> LockWatcherInScript(const std::string& data_directory);
 
 }  // namespace muster::member
