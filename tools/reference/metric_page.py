@@ -11,8 +11,8 @@ _INTRO = """
 `GET /metrics` returns these metrics in the Prometheus text format. [Monitoring](monitoring.md)
 explains how to scrape them, and which ones to alert on.
 
-Counters start at 0 whenever the agent starts. Labels name at most 10 members, so the number
-of series is bounded.
+Counters start at 0 whenever the agent starts. Labels name at most 10 members, so the number of
+series is bounded.
 """
 _FAMILY = re.compile(rf'\b(Gauge|Counter)\(\s*"muster_(\w+)",\s*({STRING})')
 
