@@ -4,14 +4,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { until } from '../../testing/cluster.js';
-import { timed } from '../../testing/timing.js';
+import { neverRetried, timed } from '../../testing/timing.js';
 import { Load } from '../load.js';
 import { Site } from '../site.js';
 
 const PER_SECOND = 100;
 const NGINX_WORKERS = 2;
+// `muster run` warns if its registration takes a second, so each test depends on time.
+const STALL = { stallMs: 500, disk: true };
 
-// Starts all programs and the requests, for the length of a test or an attempt.
+// Starts all programs and the requests, for the length of an attempt.
 async function open(t) {
   const site = await Site.start();
   const loads = [];
@@ -27,6 +29,10 @@ async function open(t) {
   return { site, loads };
 }
 
+function expectNoFailure(loads) {
+  return neverRetried(() => assert.deepEqual(loads.flatMap(({ failures }) => failures), []));
+}
+
 // Whether the backend gets one of the next requests. They are so many that at least one worker of
 // the balancer goes through its whole list, even while old and new workers run.
 async function isUsed(load, backend) {
@@ -38,7 +44,7 @@ async function isUsed(load, backend) {
 }
 
 test('a killed backend leaves both balancers', (t) => (
-  timed(t, { stallMs: 500 }, async (attempt) => {
+  timed(t, STALL, async (attempt) => {
     const { site, loads } = await open(attempt);
     await attempt.begin();
     site.killBackend(3);
@@ -50,32 +56,34 @@ test('a killed backend leaves both balancers', (t) => (
     }
   })));
 
-test('a restart of all backends in turn loses no request', async (t) => {
-  const { site, loads } = await open(t);
-  for (let number = 1; number <= Site.BACKENDS; number += 1) {
-    await site.restartBackend(number, async () => {
-      await Promise.all(loads.map((load) => until('the draining backend gets no request',
-        async () => !await isUsed(load, site.backend(number)))));
-      await until('the old workers of nginx have ended',
-        async () => await site.countNginxWorkers() === NGINX_WORKERS);
-    });
-  }
-  for (const { failures } of loads) assert.deepEqual(failures, []);
-  assert.deepEqual(site.warnings, []);
-});
+test('a restart of all backends in turn loses no request', (t) => (
+  timed(t, STALL, async (attempt) => {
+    const { site, loads } = await open(attempt);
+    for (let number = 1; number <= Site.BACKENDS; number += 1) {
+      await site.restartBackend(number, async () => {
+        await Promise.all(loads.map((load) => until('the draining backend gets no request',
+          async () => !await isUsed(load, site.backend(number)))));
+        await until('the old workers of nginx have ended',
+          async () => await site.countNginxWorkers() === NGINX_WORKERS);
+      });
+    }
+    await expectNoFailure(loads);
+    assert.deepEqual(site.warnings, []);
+  })));
 
-test('an agent that restarts takes no backend away', async (t) => {
-  const { site, loads } = await open(t);
-  await site.cluster.kill(site.balancerHost);
-  await site.cluster.startAgent(site.balancerHost);
-  await site.untilUp(Site.BACKENDS);
-  for (const { failures } of loads) assert.deepEqual(failures, []);
-  site.killBackend(3);
-  for (const { kind, knows, program } of site.balancers) {
-    await until(`${kind} no longer has the backend`, async () => !await knows(3));
-    const counts = () => (
-      program.said.flatMap((line) => /(\d+) instances are up(?:;|$)/.exec(line)?.[1] ?? []));
-    await until(`the feed of ${kind} says so`, () => counts().length > 1);
-    assert.deepEqual(counts(), ['10', '9'], 'each list that was in use');
-  }
-});
+test('an agent that restarts takes no backend away', (t) => (
+  timed(t, STALL, async (attempt) => {
+    const { site, loads } = await open(attempt);
+    await site.cluster.kill(site.balancerHost);
+    await site.cluster.startAgent(site.balancerHost);
+    await site.untilUp(Site.BACKENDS);
+    await expectNoFailure(loads);
+    site.killBackend(3);
+    for (const { kind, knows, program } of site.balancers) {
+      await until(`${kind} no longer has the backend`, async () => !await knows(3));
+      const counts = () => (
+        program.said.flatMap((line) => /(\d+) instances are up(?:;|$)/.exec(line)?.[1] ?? []));
+      await until(`the feed of ${kind} says so`, () => counts().length > 1);
+      assert.deepEqual(counts(), ['10', '9'], 'each list that was in use');
+    }
+  })));
