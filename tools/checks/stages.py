@@ -2,7 +2,7 @@
 
 import dataclasses
 
-_REST = "-quick,-compat"
+_REST = "-quick"
 _BENCH = "-burst,-scale"
 
 
@@ -25,7 +25,6 @@ class Script:
     command: str
     uses_program: bool = True
     only_with: str = ""  # a program that it needs, and that tools/setup cannot install
-    overlaps: bool = False  # it mostly waits, so the following stages need not wait for it
 
 
 @dataclasses.dataclass(frozen=True)
@@ -89,7 +88,7 @@ STAGES = {
                    Bazel(targets="//:muster", command="build"), "build"),
     "bench": Stage("the benchmarks build, and their short forms run",
                    Bazel(_BENCH, "//bench/...", "test")),
-    "rest": Stage("'bazel test //...', without //bench and the stages quick and compat",
+    "rest": Stage("'bazel test //...', without //bench and the stage quick",
                   Bazel(_REST, "//... -//bench/...", "test")),
     "threads": Stage("real agents, the runtime and the library under the thread sanitizer", Bazel(
         targets="//tests/system:basics //tests/unit/embed //tests/unit/runtime", command=_THREADS)),
@@ -100,11 +99,11 @@ STAGES = {
     "layers": Stage("each included header belongs to a declared dependency",
                     Bazel(targets="//src/...", command="build --config=layers")),
     "manual": Stage("each command of the manual runs as written, on clean hosts (needs root)",
-                    Script("tests/manual/run", overlaps=True)),
+                    Script("tests/manual/run")),
     "package": Stage("the Debian packages on clean hosts (needs root)",
-                     Script("tools/debian/test", overlaps=True)),
+                     Script("tools/debian/test")),
     "supervisors": Stage("muster run under systemd and supervisord (needs root)",
-                         Script("tests/system/deploy/supervisors", overlaps=True)),
+                         Script("tests/system/deploy/supervisors")),
     "bazel": Stage("Muster as a dependency of another workspace",
                    Script("tools/bazel/test Bazel4Test")),
     "modules": Stage("Bazel 7 and 9, and Muster as a module (only with micromamba)",
@@ -141,7 +140,7 @@ STAGES = {
 # `build` and `quick` run before the other stages install their packages, so that CI notices a
 # package that a new user would lack.
 GROUPS = {
-    "all": "lint build quick rest editor layers package manual supervisors compat sanitized",
+    "all": "lint build quick rest layers sanitized package manual supervisors editor",
     "release": "bench long-sweeps threads long-threads checked long-checked long-sanitized "
                "packaged long-stacks long-clients conda power-cuts burst scale fuzz files bazel "
                "modules artifacts",

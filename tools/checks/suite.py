@@ -40,20 +40,8 @@ class Suite:
         self._patterns = patterns
         self._lines: list[str] = []
         self._start = time.monotonic()
-        self._pool = concurrent.futures.ThreadPoolExecutor(SCRIPTS_AT_ONCE)
-        self._running: dict[concurrent.futures.Future[tuple[Count, float]], str] = {}
 
     def run(self, names: list[str]) -> None:
-        try:
-            self._run_stages(names)
-            self._await_scripts()
-        finally:
-            self._pool.shutdown(cancel_futures=True)
-        if not self.total.passed and not self.total.failures and any(
-                isinstance(STAGES[name].work, Script) for name in names):
-            self.total.failures.append("no test has run")
-
-    def _run_stages(self, names: list[str]) -> None:
         """Adjacent scripts that need the same packages run side by side."""
         for (packages, _), group in itertools.groupby(
                 names, lambda name: (STAGES[name].packages, type(STAGES[name].work))):
@@ -71,9 +59,10 @@ class Suite:
                     self._note(f"{name}: left out, because {work.only_with} is missing")
                 else:
                     scripts[name] = work
-            self._start_scripts(scripts)
-            if not all(each.overlaps for each in scripts.values()):
-                self._await_scripts()
+            self._run_scripts(scripts)
+        if not self.total.passed and not self.total.failures and any(
+                isinstance(STAGES[name].work, Script) for name in names):
+            self.total.failures.append("no test has run")
 
     def report(self, advice: str) -> None:
         for title, lines in (("failed:", self.total.failures),
@@ -90,9 +79,10 @@ class Suite:
         print(f"== {line}", flush=True)
         self._lines.append(line)
 
-    def _add(self, name: str, count: Count, seconds: float) -> None:
+    def _add(self, name: str, count: Count, start: float) -> None:
         print("".join(count.logs), end="")
-        self._note(f"{name}: {count.passed} passed, {count.failed} failed in {seconds:.0f} s")
+        self._note(f"{name}: {count.passed} passed, {count.failed} failed"
+                   f" in {time.monotonic() - start:.0f} s")
         self.total.add(count)
 
     def _run_bazel(self, name: str, work: Bazel) -> None:
@@ -115,9 +105,9 @@ class Suite:
             count = results.count_events(events.read().splitlines(), code, command)
         if code == NO_TESTS_FOUND:
             count.failures = ["no test in " + " ".join(targets)]
-        self._add(name, count, time.monotonic() - start)
+        self._add(name, count, start)
 
-    def _start_scripts(self, scripts: dict[str, Script]) -> None:
+    def _run_scripts(self, scripts: dict[str, Script]) -> None:
         environment = dict(os.environ)
         if any(each.uses_program for each in scripts.values()):
             built = subprocess.run([TOP / "tools/build", "//:muster", "//tools/debian:linked",
@@ -126,17 +116,18 @@ class Suite:
                 self.total.failures.append("//:muster (does not build)")
                 return
             environment["BAZEL_BIN"] = built.stdout.decode().strip()
-        for name, script in scripts.items():
-            self._running[self._pool.submit(_run_script, name, script.command, environment)] = name
-
-    def _await_scripts(self) -> None:
-        while self._running:
-            done, _ = concurrent.futures.wait(self._running, PROGRESS_SECONDS, "FIRST_COMPLETED")
-            for run in done:
-                self._add(self._running.pop(run), *run.result())
-            if not done:
-                names = ", ".join(self._running.values())
-                print(f"-- {self._clock()} running: {names}", flush=True)
+        pool = concurrent.futures.ThreadPoolExecutor(SCRIPTS_AT_ONCE)
+        runs = {pool.submit(_run_script, name, script.command, environment): name
+                for name, script in scripts.items()}
+        try:
+            while runs:
+                done, _ = concurrent.futures.wait(runs, PROGRESS_SECONDS, "FIRST_COMPLETED")
+                for run in done:
+                    self._add(runs.pop(run), *run.result())
+                if not done:
+                    print(f"-- {self._clock()} running: {', '.join(runs.values())}", flush=True)
+        finally:
+            pool.shutdown(cancel_futures=True)
 
 
 def _set_up(packages: str) -> bool:
@@ -147,7 +138,7 @@ def _set_up(packages: str) -> bool:
 
 
 def _run_script(stage: str, command: str, environment: dict[str, str]) -> tuple[Count, float]:
-    """Returns the result and its duration. Like a Bazel test, the script writes JUnit XML."""
+    """Returns the result and the start time. Like a Bazel test, the script writes JUnit XML."""
     start = time.monotonic()
     program, *arguments = command.split()
     # A pipe would stay open for as long as any child of the script runs.
@@ -161,9 +152,8 @@ def _run_script(stage: str, command: str, environment: dict[str, str]) -> tuple[
         except subprocess.TimeoutExpired:
             status = "TIMEOUT"
         log.seek(0)
-        count = results.count_cases(program, status, xml.read(), log.read(),
-                                    lambda _: f"tools/test {stage}")
-    return count, time.monotonic() - start
+        return results.count_cases(program, status, xml.read(), log.read(),
+                                   lambda _: f"tools/test {stage}"), start
 
 
 def main(arguments: list[str]) -> int:

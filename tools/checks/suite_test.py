@@ -22,8 +22,6 @@ SCRIPTS = {
     "bad": "echo '<r><testcase/><testcase><failure/></testcase></r>' > $XML_OUTPUT_FILE; exit 1",
     "mute": "exit 0",
     "dying": f"{PASS}; exit 9",
-    "waiting": f'until [ -e "${{0%/*}}/flag" ]; do sleep 0.01; done; {PASS}',
-    "flagging": f'touch "${{0%/*}}/flag"; {PASS}',
     "slow": "exec sleep 600",
     "stalled": "echo 'RETRY A.b: the machine stalled for 2.3 s (attempt 2 of 3)'; "
                f"echo 'RETRY wave seed=1: [dns] late (attempt 2 of 4)'; {PASS}",
@@ -78,11 +76,6 @@ class Stages(unittest.TestCase):
         self.assertIn("repeat: tools/test bad\n", self.expect(["all"], 1, "3 passed, 1 failed"))
         self.assertEqual((self.top / "tools/setup.calls").read_text(),
                          "setup test\nquick\nsetup \n")
-
-    def test_an_overlapping_script_runs_beside_later_stages_and_is_counted(self):
-        self.enterContext(mock.patch.object(suite, "SCRIPT_SECONDS", 60))
-        suite.STAGES["waiting"] = Stage("waiting", Script("waiting", False, overlaps=True), "test")
-        self.expect(["waiting", "flagging"], 0, "4 passed, 0 failed")
 
     def test_the_summary_counts_and_lists_each_retry(self):
         self.assertIn("retries (2):\n  A.b: the machine stalled for 2.3 s (attempt 2 of 3)\n"
@@ -153,8 +146,7 @@ class Summary(unittest.TestCase):
 class Table(unittest.TestCase):
     def test_each_stage_belongs_to_a_tier(self):
         tiers = f"{stages.GROUPS['all']} {stages.GROUPS['release']}".split()
-        whole = {"quick", "rest", "compat", "bench", "burst", "scale"}  # they have every test
-        self.assertLessEqual(whole, set(tiers))
+        self.assertLessEqual({"quick", "rest", "bench", "burst", "scale"}, set(tiers))  # all tests
         self.assertEqual([name for name, stage in stages.STAGES.items()
                           if name not in tiers and not getattr(stage.work, "tags", "")], [])
 
