@@ -22,13 +22,14 @@ OLDER_FILES = "tools/checks/older_files.txt"
 _INCLUDES = ["-I.", "-Isrc/embed/include"]
 _SOURCES = (".c", ".cc", ".cpp")
 _HEADERS = (".h", ".hpp")
+_FUZZER_ENTRY_POINTS = ("LLVMFuzzerTestOneInput", "Try")
 _LOCATION = re.compile(r"^(\S+?):(\d+):(?=\d+: )", re.MULTILINE)
 _COMPILER_ERROR = re.compile(r"^(\S+\.cc):.*\[clang-diagnostic-error\]$", re.MULTILINE)
 
 
 def groups(paths: list[str]) -> list[list[str]]:
-    """Divides a unit into translation units. Fuzzers, .c and .cpp files are not joined."""
-    alone = [[path] for path in paths if path.endswith((".c", ".cpp", "_fuzz.cc"))]
+    """Divides a unit into translation units. .c and .cpp files are not joined."""
+    alone = [[path] for path in paths if path.endswith((".c", ".cpp"))]
     joined = [path for path in paths if [path] not in alone]
     return [joined, *alone] if joined else alone
 
@@ -51,9 +52,11 @@ def join(paths: list[str]) -> tuple[str, list[str]]:
         text = re.sub(r"(?ms)^namespace \{$(.*?)^\}  // namespace$",
                       rf"namespace {{ inline namespace file{index} {{\1}} }}", text)
         # A macro definition also makes readability-duplicate-include forget the previous file.
-        own = ["#undef main", f"#define main Main{index}", *text.split("\n")]
+        renamed = _FUZZER_ENTRY_POINTS if path.endswith("_fuzz.cc") else ("main",)
+        own = [*(f"#define {name} {name.title()}{index}" for name in renamed), *text.split("\n"),
+               *(f"#undef {name}" for name in renamed)]
         lines += own
-        origins += [f"{path}:{number - 1}:" for number in range(len(own))]
+        origins += [f"{path}:{number + 1 - len(renamed)}:" for number in range(len(own))]
     return "\n".join(lines), origins
 
 
