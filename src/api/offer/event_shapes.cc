@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "src/api/offer/json_text.h"
 #include "src/api/offer/shapes.h"
 #include "src/base/strings.h"
+#include "src/model/json_text.h"
 #include "src/model/names.h"
 #include "src/wire/codec.h"
 
@@ -208,7 +208,7 @@ std::string EntryJson(const store::JournalEntry& entry) {
   }
   std::string json;
   json.reserve(kBytesBesidePayload + (answer.payload ? answer.payload->size() * 5 / 4 : 0));
-  AppendJson(answer, &json);
+  model::AppendJson(answer, &json);
   return json;
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/model/json.h"
+#include "src/model/json_text.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/worker.h"
@@ -86,7 +87,9 @@ std::string MemberLine(const wire::Update& member, int64_t saved_us) {
   saved.reason = wire::ReasonText(member.reason);
   saved.unconfirmed = wire::IsUnconfirmed(member.reason);
   saved.agent = wire::VersionOf(attributes);
-  return model::DumpJson(model::ToJson(std::move(saved)));
+  std::string line;
+  model::AppendJson(saved, &line);
+  return line;
 }
 
 std::optional<wire::Update> ReadMemberLine(std::string_view line, int64_t saved_us) {

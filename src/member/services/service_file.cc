@@ -13,6 +13,7 @@
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/model/json.h"
+#include "src/model/json_text.h"
 #include "src/model/service_fields.h"
 #include "src/model/service_key.h"
 #include "src/runtime/event_log.h"
@@ -109,7 +110,8 @@ std::string ServerLines(const std::vector<model::KeptServer>& servers) {
     if (service.weight != 0) saved.weight = service.weight;
     if (service.status != model::ServiceStatus::kUp) saved.superseded = true;
     if (service.ip.is_set()) saved.ip = service.ip.IpToString();
-    absl::StrAppend(&lines, model::DumpJson(model::ToJson(std::move(saved))), "\n");
+    model::AppendJson(saved, &lines);
+    lines += '\n';
   }
   return lines;
 }

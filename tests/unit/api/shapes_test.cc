@@ -8,8 +8,8 @@
 
 #include "absl/time/time.h"
 #include "src/api/offer/event_shapes.h"
-#include "src/api/offer/json_text.h"
 #include "src/api/offer/lookup.h"
+#include "src/model/json_text.h"
 #include "src/model/names.h"
 #include "src/wire/codec.h"
 #include "tests/unit/api/fakes.h"
@@ -44,7 +44,7 @@ TEST(Shapes, TextWithoutATreeEqualsThatOfTheTree) {
     if (text.size() % 2 == 0) answer.id = text;
     if (text.size() % 3 != 0) answer.retained = text.size() % 3 == 1;
     std::string json;
-    AppendJson(answer, &json);
+    model::AppendJson(answer, &json);
     ASSERT_EQ(json, DumpJson(ToJson(answer)));
   }
 }

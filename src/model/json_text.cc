@@ -1,4 +1,4 @@
-#include "src/api/offer/json_text.h"
+#include "src/model/json_text.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 
 #include "src/base/strings.h"
 
-namespace muster::api {
+namespace muster::model {
 namespace {
 
 // The letter after the backslash in each byte's JSON escape, or zero if it needs no escape.
@@ -29,7 +29,7 @@ constexpr size_t kEscapedBlockBytes = 256;
 
 }  // namespace
 
-void AppendJson(const std::string& text, std::string* out) {
+void AppendJsonString(const std::string& text, std::string* out) {
   if (!IsUtf8(text)) {
     *out += DumpJson(text);
     return;
@@ -50,4 +50,4 @@ void AppendJson(const std::string& text, std::string* out) {
   *out += '"';
 }
 
-}  // namespace muster::api
+}  // namespace muster::model
