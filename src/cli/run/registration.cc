@@ -233,11 +233,11 @@ void Registration::HandleTold(const absl::StatusOr<api::Response>& response) {
   Retry();
 }
 
-// An answer 429 means that there are too many connections or requests. That can change soon.
+// A busy agent (429) is no reason to stop the application, however long it stays busy.
 bool Registration::IsRefusal(const absl::StatusOr<api::Response>& response) const {
   if (!response.ok()) return absl::IsPermissionDenied(response.status());
   const int status = response->status;
-  return status >= 400 && status < 500 && (status != 429 || has_warned_);
+  return status >= 400 && status < 500 && status != 429;
 }
 
 void Registration::Miss(const Failure& failure, bool is_refusal) {
@@ -250,7 +250,7 @@ void Registration::Miss(const Failure& failure, bool is_refusal) {
   }
   const bool is_away =
       failure.exit == ExitCode::kUnreachable || failure.exit == ExitCode::kTimedOut;
-  if (is_away) can_refuse_ = false;
+  if (is_away || has_warned_) can_refuse_ = false;
   Retry();
   hooks_.tried(failure);
 }

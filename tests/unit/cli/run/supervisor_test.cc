@@ -285,17 +285,25 @@ TEST_F(SupervisorTest, AServiceThatSomebodyRemovedComesBack) {
 }
 
 TEST_F(SupervisorTest, AnAgentThatRefusesTheServiceEndsTheProgram) {
-  // 429 can be a short trouble, so it counts later.
+  agent_->Open();
+  agent_->status = 400;
+  Start("touch up; exec sleep 3600");
+  ASSERT_TRUE(Until([this] { return messages_.find("SIGTERM") != std::string::npos; }));
+  EXPECT_EQ(Finish(), 1);
+  EXPECT_NE(messages_.find("error: 64 services are enough"), std::string::npos) << messages_;
+}
+
+TEST_F(SupervisorTest, ABusyAgentNeverEndsTheProgram) {
   warn_without_agent_after_ = Duration::Millis(300);
-  for (const int status : {400, 429}) {
-    agent_->Open();
-    agent_->status = status;
-    messages_.clear();
-    Start("touch up; exec sleep 3600");
-    ASSERT_TRUE(Until([this] { return messages_.find("SIGTERM") != std::string::npos; }));
-    EXPECT_EQ(Finish(), 1);
-    EXPECT_NE(messages_.find("error: 64 services are enough"), std::string::npos) << messages_;
-  }
+  agent_->Open();
+  agent_->status = 429;
+  Start("touch up; until test -e end; do sleep 0.02; done");
+  ASSERT_TRUE(Until([this] { return messages_.find("not registered yet") != std::string::npos; }));
+  ASSERT_TRUE(UntilLog(agent_->log.size() + 2));
+  agent_->status = 200;
+  ASSERT_TRUE(Until([this] { return messages_.find("is registered\n") != std::string::npos; }));
+  Touch("end");
+  EXPECT_EQ(Finish(), 0);
 }
 
 TEST_F(SupervisorTest, AnAgentThatComesLaterCannotEndTheProgram) {
