@@ -85,6 +85,7 @@ absl::Status Server::Listen() {
   context.on_reload = options_.on_reload;
   context.on_examine = options_.on_examine;
   context.on_end_request = options_.on_end_request;
+  context.describe_top_clients = [this] { return long_places_->DescribeTopClients(); };
   MUSTER_RETURN_IF_ERROR(Serve(unix_listener_->ReleaseFd(), nullptr));
   if (tcp_fd >= 0) MUSTER_RETURN_IF_ERROR(Serve(tcp_fd, options_.access.certificate));
   return read_listener_ ? Serve(read_listener_->ReleaseFd(), nullptr) : absl::OkStatus();

@@ -120,14 +120,9 @@ TIMING_TEST_F(ManyPrograms, AThousandLongLivedConnectionsBlockNoCommand, e2e::kD
   Open(&streams, 140, agent().socket(), "GET /v1/events?type=user");
   for (ApiClient& stream : streams) ASSERT_TRUE(stream.Gets("event: hello"));
 
-  for (const auto& command : std::vector<std::vector<std::string>>{
-           {"events"},
-           {"wait", "--for", "count>=9"},
-           {"run", "--service", "api:80", "--check", "exec:true", "--", "sleep", "20"}}) {
-    const e2e::CommandResult refused = agent().Run(command);
-    EXPECT_TRUE(absl::StrContains(refused.err, "the limit is 1200")) << refused.err;
-    EXPECT_TRUE(absl::StrContains(refused.err, "stop a client such as")) << refused.err;
-  }
+  ApiClient refused(agent().socket(), "GET /v1/events");
+  EXPECT_TRUE(refused.Gets("the limit is 1200"));
+  EXPECT_TRUE(refused.Gets("stop a client such as"));
   ExpectCommandsAndGossipWork();
   ExpectLimitsOfHandlers("1024\n");
   for (ApiClient& stream : streams) ASSERT_TRUE(stream.Gets(R"("name":"limit")"));

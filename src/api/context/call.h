@@ -112,6 +112,7 @@ struct Context : std::enable_shared_from_this<Context> {
   ReloadFiles on_reload;
   std::function<void(Dns::Examined done)> on_examine;
   std::function<void(int process)> on_end_request;
+  std::function<std::string()> describe_top_clients = [] { return ""; };  // see LongPlaces
 };
 
 // What a handler says: a reply, an error that becomes one, or kLater.

@@ -28,6 +28,10 @@ struct Limits {
   // Long connections of all listeners together: event streams, held services, and requests with
   // `wait`. Further ones get 429. LongPlaces keeps some of them for the users of the unix socket.
   size_t long_max = 1200;
+  // Further long connections, so that a client that leaks them cannot lock out the others. They are
+  // only for held services, and for clients that have fewer than `reserve_client_max`.
+  size_t long_reserve = 400;
+  size_t reserve_client_max = 32;
   // If the process may open too few files for these numbers: how many. Otherwise 0.
   size_t scarce_descriptors = 0;
   // The target and the header fields together, and the body. A larger request gets 413. In JSON,

@@ -72,7 +72,8 @@ void Connections::BeginAnswer(Connection* connection, const Request& request, Ti
   const Peer& peer = connection->peer;
   const bool has_long_place = connection->stage == Stage::kResting;
   const bool is_long = IsLong(request);
-  if ((is_long || places_->WouldWait(request)) && (has_long_place || places_->Take(peer.caller))) {
+  if ((is_long || places_->WouldWait(request)) &&
+      (has_long_place || places_->Take(peer, request))) {
     return Move(connection, Stage::kLong, now);
   }
   if (is_long) {
@@ -151,7 +152,7 @@ TimePoint Connections::DeadlineOf(Stage stage) const {
 void Connections::Move(Connection* connection, Stage stage, TimePoint now) {
   const auto is_long = [](Stage each) { return each == Stage::kLong || each == Stage::kResting; };
   if (connection->stage == Stage::kLong) places_->RemoveDroppable(connection);
-  if (is_long(connection->stage) && !is_long(stage)) places_->Release();
+  if (is_long(connection->stage) && !is_long(stage)) places_->Release(connection->peer);
   Count(*connection, false);
   In(stage).splice(In(stage).end(), In(connection->stage), connection->position);
   connection->stage = stage;

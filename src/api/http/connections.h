@@ -1,7 +1,5 @@
 #pragma once
 
-#include <sys/types.h>
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -19,13 +17,6 @@
 #include "src/base/time.h"
 
 namespace muster::api {
-
-// The other side of a connection.
-struct Peer {
-  Caller caller = Caller::kOwner;
-  Address source = {};  // without port; unset on a unix socket
-  pid_t process = 0;    // only on a unix socket
-};
 
 // One open connection of a listener.
 struct Connection {

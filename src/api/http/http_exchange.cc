@@ -150,10 +150,12 @@ Peer FindPeer(MHD_Connection* connection) {
     const bool is_here = address.is_loopback() || address.WithPort(0) == OwnAddress(fd);
     return {is_here ? Caller::kLoopback : Caller::kRemote, address.WithPort(0)};
   }
-  if (runtime::UnixPathOf(fd).ends_with(kReadOnlySuffix)) return {Caller::kReader};
   ucred user{};
   socklen_t size = sizeof(user);
   const bool known = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &user, &size) == 0;
+  if (runtime::UnixPathOf(fd).ends_with(kReadOnlySuffix)) {
+    return {Caller::kReader, Address(), user.pid};
+  }
   const bool is_owner = known && (user.uid == 0 || user.uid == geteuid());
   return {is_owner ? Caller::kOwner : Caller::kOtherUser, Address(), user.pid};
 }

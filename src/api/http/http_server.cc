@@ -85,7 +85,8 @@ absl::Status HttpServer::Begin(int listen_fd) {
                                                      code == MHD_CONNECTION_NOTIFY_STARTED);
   };
   const size_t connections_max = limits_->requests_max + limits_->operator_requests +
-                                 limits_->spare_connections + limits_->long_max + kDroppedMax;
+                                 limits_->spare_connections + limits_->long_max +
+                                 limits_->long_reserve + kDroppedMax;
   const size_t connection_bytes = ConnectionBytes(*limits_);
   const bool tls = certificate_ != nullptr;
   // With MHD_USE_TURBO, a socket can still send when libmicrohttpd gives it up; see

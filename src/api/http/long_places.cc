@@ -1,6 +1,9 @@
 #include "src/api/http/long_places.h"
 
+#include <algorithm>
+#include <fstream>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -12,6 +15,23 @@ namespace muster::api {
 namespace {
 
 constexpr Duration kLogEvery = Duration::Seconds(60);
+constexpr size_t kTopClients = 3;
+
+// The number of caller classes that take precedence over this one.
+size_t TiersAbove(Caller caller) {
+  return caller == Caller::kOwner ? 0 : caller == Caller::kOtherUser ? 1 : 2;
+}
+
+std::string DescribeClient(const Address& source, pid_t process, size_t count) {
+  if (source.is_set()) {
+    return absl::StrCat("TCP clients at ", source.IpToString(), " hold ", count,
+                        " (run 'sudo ss -tnp' there to see their processes)");
+  }
+  if (process == 0) return absl::StrCat("processes outside the agent's container hold ", count);
+  std::string name;
+  std::getline(std::ifstream(absl::StrCat("/proc/", process, "/comm")), name);
+  return absl::StrCat("process ", process, name.empty() ? "" : " (" + name + ")", " holds ", count);
+}
 
 }  // namespace
 
@@ -28,21 +48,56 @@ bool IsLong(const Request& request) {
 }
 
 size_t MaxLongRequestsFor(const Limits& limits, Caller caller) {
-  const size_t twelfths = caller == Caller::kOwner ? 0 : caller == Caller::kOtherUser ? 1 : 2;
-  return limits.long_max - twelfths * (limits.long_max / 12);
+  return limits.long_max - TiersAbove(caller) * (limits.long_max / 12);
 }
 
-bool LongPlaces::Take(Caller caller) {
-  while (taken_ >= MaxFor(caller) && !droppable_.empty()) {
+bool LongPlaces::Take(const Peer& peer, const Request& request) {
+  while (regular_ >= MaxFor(peer.caller) && !droppable_.empty()) {
     droppable_.extract(droppable_.begin()).mapped()();
   }
-  if (taken_ >= MaxFor(caller)) return false;
-  ++taken_;
+  const bool needs_reserve = regular_ >= MaxFor(peer.caller);
+  if (needs_reserve && reserved_ >= ReserveFor(peer, request)) return false;
+  Slots& slots = clients_[{peer.source, peer.process}];
+  ++slots.all;
+  if (needs_reserve) ++slots.reserved;
+  ++(needs_reserve ? reserved_ : regular_);
   return true;
 }
 
+void LongPlaces::Release(const Peer& peer) {
+  const auto client = clients_.find({peer.source, peer.process});
+  Slots& slots = client->second;
+  --(slots.reserved > 0 ? reserved_ : regular_);
+  if (slots.reserved > 0) --slots.reserved;
+  if (--slots.all == 0) clients_.erase(client);
+}
+
+// The last quarter of the reserve is for held services. It has more slots than a host has services.
+size_t LongPlaces::ReserveFor(const Peer& peer, const Request& request) const {
+  const bool holds_service = request.method == "PUT";  // see IsLong
+  if (holds_service) return limits_->long_reserve;
+  const auto client = clients_.find({peer.source, peer.process});
+  if (client != clients_.end() && client->second.all >= limits_->reserve_client_max) return 0;
+  return (3 - TiersAbove(peer.caller)) * (limits_->long_reserve / 4);
+}
+
+std::string LongPlaces::DescribeTopClients() const {
+  std::vector<std::pair<size_t, Client>> top;
+  top.reserve(clients_.size());
+  for (const auto& [client, slots] : clients_) top.emplace_back(slots.all, client);
+  std::sort(top.rbegin(), top.rend());
+  top.resize(std::min(top.size(), kTopClients));
+  std::string text;
+  for (const auto& [count, client] : top) {
+    if (count * 10 < top.front().first) break;  // too few to be the cause
+    absl::StrAppend(&text, text.empty() ? "" : ", ",
+                    DescribeClient(client.first, client.second, count));
+  }
+  return text;
+}
+
 Reply LongPlaces::Refuse(Caller caller, TimePoint now) {
-  std::string message = absl::StrCat(taken_,
+  std::string message = absl::StrCat(taken(),
                                      " long-lived requests (event streams, blocking reads and held "
                                      "services) are already open; the limit is ",
                                      MaxFor(caller));
@@ -59,7 +114,8 @@ Reply LongPlaces::Refuse(Caller caller, TimePoint now) {
   }
   if (now >= next_log_) {
     next_log_ = now + kLogEvery;
-    runtime::LogWarning(runtime::DetailLine("http.limit", "rejecting requests: " + message));
+    runtime::LogWarning(runtime::DetailLine(
+        "http.limit", absl::StrCat("rejecting requests: ", message, "; ", DescribeTopClients())));
   }
   Reply reply = MakeError({errors::kTooManyRequests, message, hint});
   reply.retry_after = "1";

@@ -643,7 +643,7 @@ Outcome ExamineHost(Context& context, Call& call) {
     }
     if (!results->checkup->status.ok()) return MakeError(results->checkup->status);
     Checks more = *results->of_agent;
-    more.insert(more.begin(), CheckLimitUses(LimitUses(context)));
+    more.insert(more.begin(), CheckLimitUses(context));
     more.insert(more.end(), results->of_keys->begin(), results->of_keys->end());
     more.insert(more.end(), results->of_dns->begin(), results->of_dns->end());
     return MakeReply(Diagnose(context.backend, *results->checkup, context.certificate(), more));

@@ -42,21 +42,25 @@ std::vector<LimitUse> LimitUses(const Context& context) {
       {"former_members", "failed or left members (at the limit, the oldest are forgotten early)",
        status.tombstones, status.tombstones_max, ""},
       {"long_connections", "long-lived connections", context.long_requests(),
-       context.limits.long_max, "stop clients that read events or wait for changes"},
+       context.limits.long_max, "stop clients that read events or wait for changes", true},
       {"long_connections_tcp",
        "long-lived connections (the limit for TCP and the read-only socket)",
        context.long_requests(), MaxLongRequestsFor(context.limits, Caller::kRemote),
-       "close unused event streams and blocking queries, or spread the clients over more agents"},
+       "close unused event streams and blocking queries, or spread the clients over more agents",
+       true},
   };
 }
 
-Dns::Check CheckLimitUses(const std::vector<LimitUse>& uses) {
+Dns::Check CheckLimitUses(const Context& context) {
   std::vector<std::string> near, remedies;
-  for (const LimitUse& use : uses) {
+  std::string top_clients;
+  for (const LimitUse& use : LimitUses(context)) {
     if (use.max == 0 || use.used * 10 < use.max * 9) continue;
     near.push_back(absl::StrCat(use.used, " of ", use.max, " ", use.words));
     if (use.used >= use.max && *use.remedy != '\0') remedies.emplace_back(use.remedy);
+    if (use.counts_connections) top_clients = context.describe_top_clients();
   }
+  if (!top_clients.empty()) near.push_back(top_clients);
   if (near.empty()) return {"limits", "no limit is close to being reached"};
   const char* const lead = remedies.empty() ? "nothing is being rejected; note: usage is high: "
                                             : "a limit has been reached: ";

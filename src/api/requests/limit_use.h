@@ -15,6 +15,7 @@ struct LimitUse {
   size_t used;
   size_t max;
   const char* remedy;  // the suggested fix; empty if reaching the limit is harmless
+  bool counts_connections = false;
 };
 
 // Returns the current usage of the limits that an operator could reach without noticing, because
@@ -23,6 +24,6 @@ std::vector<LimitUse> LimitUses(const Context& context);
 
 // Returns the `muster doctor` check of resource limits. The check fails if a limit with a suggested
 // fix (`remedy`) has been reached, and mentions every limit that is at least 90% used.
-Dns::Check CheckLimitUses(const std::vector<LimitUse>& uses);
+Dns::Check CheckLimitUses(const Context& context);
 
 }  // namespace muster::api

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import os
 import resource
 import socket
 import time
@@ -11,9 +12,11 @@ from tests.harness import agents
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import Host
 from tests.harness.rack import RackTest
+from tests.harness.rack import read
 from tests.harness.rack import until
 
 TCP_LIMIT = 1000
+SOCKET_LIMIT = 1200
 
 
 def stream(host: Host, last_id: str = "") -> http.client.HTTPResponse:
@@ -54,7 +57,8 @@ class HttpClientsTest(RackTest):
             return client
 
         polls = [request(poll) for _ in range(TCP_LIMIT)]
-        host.says("doctor", 3, "a limit has been reached: 1000 of 1000 long-lived connections")
+        host.says("doctor", 3, "a limit has been reached: 1000 of 1000 long-lived connections",
+                  "TCP clients at 127.0.0.1 hold 1000")
         for _ in range(2):
             assert request(poll).recv(12) == b"HTTP/1.1 429"
         until(lambda: host.log().count("event=http.limit"), 1)
@@ -62,6 +66,23 @@ class HttpClientsTest(RackTest):
             client.close()
             host.get("/v1/status")  # the agent has now seen the end of the connection
             assert request("/v1/events").recv(12) == b"HTTP/1.1 200"
+
+    def test_a_program_that_leaks_connections_does_not_lock_out_the_others(self) -> None:
+        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+        host, = self.rack.start(1)
+        leaked = [self.enterContext(stream(host)) for _ in range(SOCKET_LIMIT + 1)]
+        assert [each.status for each in leaked] == [200] * SOCKET_LIMIT + [429]
+        culprit = f"process {os.getpid()} ({read('/proc/self/comm').strip()}) holds {SOCKET_LIMIT}"
+        host.says("doctor", 3, culprit)
+        until(lambda: culprit in host.log(), True)
+
+        host.spawn(*host.command("run --service web:80 --check exec:true -- sleep 600"))
+        host.says("wait --for service=web", 0)
+        host.says("status --all", 0, "n1")  # a long-lived request
+        holder = self.enterContext(contextlib.closing(agents.Connection(host.socket)))
+        holder.request("PUT", "/v1/services/db:5432?hold=1")
+        assert holder.getresponse().status == 200, "the leaking program can register too"
 
     def test_an_event_id_that_the_agent_never_issued_is_rejected(self) -> None:
         host, = self.rack.start(1)

@@ -23,6 +23,7 @@ class ConnectionsTest : public testing::Test {
     limits_.operator_requests = 1;
     limits_.spare_connections = 4;
     limits_.long_max = 12;
+    limits_.long_reserve = 0;
   }
   // Each connection comes a millisecond after the last. Descriptor -1 is never open.
   Connection* Add(const Peer& peer = kUser) {
@@ -31,7 +32,7 @@ class ConnectionsTest : public testing::Test {
   }
   Connection* Ask(Connection* connection, const std::string& target = "/v1/members") {
     Request request;
-    request.method = "GET";
+    request.method = target.ends_with("hold") ? "PUT" : "GET";
     request.target = target;
     connections_.BeginAnswer(connection, request, now_);
     return connection;
@@ -134,6 +135,32 @@ TEST_F(ConnectionsTest, TheLastLongPlacesAreForTheOperator) {
   EXPECT_EQ(Ask(Add())->stage, Stage::kShort);
 }
 
+TEST_F(ConnectionsTest, AClientThatLeaksConnectionsCannotUseTheReserve) {
+  limits_.long_reserve = 4;
+  limits_.reserve_client_max = 2;
+  const auto gets_slot = [this](const Peer& peer, const char* target = "/v1/events") {
+    return Ask(Add(peer), target)->stage == Stage::kLong;
+  };
+  const Peer leaking = Owner(0);
+  for (int i = 0; i < 12; ++i) EXPECT_TRUE(gets_slot(leaking));
+  EXPECT_FALSE(gets_slot(leaking));
+  Connection* const remote = Ask(Add(Source(1)), "/v1/events");
+  EXPECT_EQ(remote->stage, Stage::kLong);
+  EXPECT_FALSE(gets_slot(Source(2)));
+  EXPECT_TRUE(gets_slot({Caller::kOtherUser, Address(), 2}));
+  EXPECT_FALSE(gets_slot({Caller::kOtherUser, Address(), 3}));
+  EXPECT_TRUE(gets_slot(Owner(4)));
+  EXPECT_FALSE(gets_slot(Owner(5)));
+  EXPECT_TRUE(gets_slot(leaking, "/v1/services/web:80?hold"));
+  EXPECT_FALSE(gets_slot(leaking, "/v1/services/web:81?hold"));
+  EXPECT_EQ(places_.DescribeTopClients(), "processes outside the agent's container hold 13");
+
+  connections_.Remove(remote);
+  EXPECT_EQ(places_.taken(), 15u);
+  EXPECT_FALSE(gets_slot(leaking)) << "the slot has returned to the reserve";
+  EXPECT_TRUE(gets_slot(Source(2), "/v1/services/web:81?hold"));
+}
+
 TEST_F(ConnectionsTest, AReaderKeepsItsPlaceBetweenTwoWaits) {
   limits_.long_max = 1;
   const std::string wait = "/v1/members?wait=1s&index=1";
@@ -209,8 +236,8 @@ TEST(LongRequests, AreThoseWhoseClientDecidesTheirEnd) {
 TEST(DescriptorBudget, TheAgentKeepsItsShareOfAnyLimit) {
   for (size_t descriptors = 128; descriptors <= kDescriptorsWanted; descriptors += 64) {
     const Limits fit = FitToDescriptors({}, descriptors, 3);
-    const size_t used =
-        fit.long_max + 3 * (fit.requests_max + fit.operator_requests + fit.spare_connections);
+    const size_t used = fit.long_max + fit.long_reserve +
+                        3 * (fit.requests_max + fit.operator_requests + fit.spare_connections);
     EXPECT_LE(used + std::min<size_t>(512, descriptors / 2), descriptors) << descriptors;
     EXPECT_GT(fit.source_requests_max * fit.operator_requests * fit.long_max, 0u) << descriptors;
     EXPECT_EQ(fit.scarce_descriptors, fit.long_max < Limits().long_max ? descriptors : 0);

@@ -177,6 +177,7 @@ TEST_F(Http, LongConnectionsHaveTheirOwnLimit) {
   limits.requests_max = 1;
   limits.operator_requests = 0;
   limits.long_max = 2;
+  limits.long_reserve = 0;
   Begin(limits);
   const auto stream = OpenStream();
   const auto program = HoldService();
