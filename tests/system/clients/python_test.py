@@ -166,7 +166,7 @@ class PythonTest(rack.RackTest):
             raises(MusterError, "not the address", Muster, "n1")
             raises(TypeError, "json.dumps", muster.send, "a", {})
             raises(httpx.ConnectError, "no usable instance", http.get, "http://none/")
-            raises(httpx.ConnectError, "without a port", http.get, "http://web:8080/")
+            raises(httpx.ConnectError, "direct_hosts", http.get, "http://web:8080/")
             first, second = (muster.register("web", 1, drain=0) for _ in range(2))
             assert first.is_registered and not second.is_registered
             first.close()

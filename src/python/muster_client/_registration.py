@@ -1,0 +1,112 @@
+"""Service registration."""
+
+import os
+import time
+from typing import Iterator
+
+from . import _uwsgi
+from ._agent import Agent, Backoff, as_muster_error, segment
+from ._lifetime import Resource
+from ._threads import threads_stall
+from ._types import Json, MusterError
+
+BUSY_TIMEOUT = 5.0  # for how long a drain is retried
+DRAINING = {"status": "draining", "check": ""}  # The agent rejects a status with a check.
+
+
+class Registration(Resource):
+    """Keeps an instance registered until close(), or until the registering process exits."""
+
+    def __init__(self, agent: Agent, service: str, fields: Json, drain: float) -> None:
+        if not 0 <= drain <= 3600:
+            raise ValueError(f"drain must be between 0 and 3600 seconds, not {drain!r}")
+        self._agent, self._drain = agent, drain
+        self._fields = fields if fields["check"] else {**fields, "status": "up"}
+        self._path = f"services/{segment(service)}"
+        self._is_held = self._was_held = self._is_draining = False
+        self._drained_at = 0.0
+        self._pid = os.getpid()
+        self._steps = self._hold(is_standby=False)
+        super().__init__(agent)
+        next(self._steps, None)
+        if threads_stall():
+            agent.warn(f"{service} cannot register again after an agent restart, because uWSGI "
+                       "runs no background threads; add --enable-threads, or use 'muster run'")
+        self._run_in_background(self._keep_holding)
+
+    @property
+    def is_registered(self) -> bool:
+        """False while the agent is down, or while another process holds the instance."""
+        return not self.closed and self._is_held
+
+    def close(self) -> None:
+        """Drains the instance, and then deregisters it. Keep serving until this returns."""
+        try:
+            self._start_drain()
+            self._scope.canceled.wait(max(0, self._drained_at - time.monotonic()))
+        finally:
+            super().close()
+
+    def _report_crash(self) -> None:
+        if self._fields["check"] not in (None, "none"):
+            super().close()  # To the agent, a disconnect without a drain is a crash.
+
+    def _start_drain(self) -> None:
+        if not self._is_draining:
+            self._is_draining = True
+            self._publish_drain()
+        if self._was_held and not self._drained_at:
+            self._drained_at = time.monotonic() + self._drain
+
+    def _publish_drain(self) -> None:
+        body = {**DRAINING, "address": self._fields["address"]}
+        backoff, deadline = Backoff(self._agent, self._scope), time.monotonic() + BUSY_TIMEOUT
+        while self.is_registered:  # Otherwise this could drain another process's instance.
+            try:
+                self._agent.call("PUT", self._path, {"update": 1}, body)
+                return
+            except MusterError as error:
+                if error.code not in ("busy", "unavailable") or time.monotonic() > deadline:
+                    self._agent.warn(f"cannot drain the instance: {error}")
+                    return
+                backoff.wait(error)
+
+    def _hold(self, is_standby: bool) -> Iterator[None]:
+        """Yields after each attempt to register. Only the first one can raise an exception."""
+        backoff = Backoff(self._agent, self._scope)
+        can_raise = not is_standby
+        while not self.closed:
+            was_draining = self._is_draining
+            body = {**self._fields, **DRAINING} if was_draining else self._fields
+            try:
+                for _ in self._agent.stream("PUT", self._path, {"hold": 1}, self._scope, body):
+                    self._is_held = self._was_held = True
+                    can_raise = False
+                    backoff.reset()
+                    if self._is_draining and not was_draining:
+                        self._publish_drain()
+                    yield
+            except Exception as cause:
+                self._is_held = False
+                if can_raise and not (isinstance(cause, MusterError) and cause.is_temporary):
+                    self._scope.cancel()
+                    raise
+                can_raise, error = False, as_muster_error(cause)
+                if not (is_standby and error.cause == "service_held"):
+                    backoff.report(error)
+                yield
+                backoff.pause(error)
+
+    def _keep_holding(self) -> None:
+        for _ in self._steps:
+            pass
+
+    def _after_fork(self) -> None:
+        if not self._is_deferred or _uwsgi.worker_id() > 1:
+            self._scope.cancel()  # A worker that exits must not drain its parent's instance.
+            return
+        if self._pid != os.getpid():
+            # uWSGI's master has no thread to reconnect, so this worker takes over if necessary.
+            self._is_held = self._was_held = False
+            self._steps = self._hold(is_standby=True)
+        self._run_in_background(self._keep_holding)
