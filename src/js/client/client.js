@@ -26,7 +26,7 @@ const CHANGES = {
   members: ['joined', 'suspected', 'refuted', 'away', 'failed', 'leaving', 'left',
     'returned', 'restarted', 'updated', 'reaped']
     .map((name) => `member.${name}`).concat('conflict').join(),
-  services: 'service.up,service.draining,service.down',
+  services: 'service.up,service.draining,service.down,instance.changed',
 };
 
 export class MusterError extends Error {
@@ -324,6 +324,7 @@ export class Client {
   // the place is cleared, and events begin at now.
   async *#events(filter, place) {
     const { signal, isQuiet } = place;
+    const { type } = filter; // Each reconnection asks for all types, in case of an upgrade.
     const retries = this.#retries(signal);
     for (;;) {
       try {
@@ -332,13 +333,16 @@ export class Client {
         const options = { headers, patience: SILENCE_MS, signal, isQuiet };
         for await (const events of this.#lines('GET', `/v1/events${query(filter)}`, options)) {
           retries.reset();
+          filter.type = type;
           yield events;
         }
         throw new MusterError('lost', `the agent at ${this.agent} closed the event stream`);
       } catch (error) {
         if (error.code === 'not_found' && place.after) place.after = undefined;
         else if (error.message === "unknown parameter 'skip_prefix'") delete filter.skip_prefix;
-        else await retries.wait(error);
+        else if (error.message === "unknown event type 'instance.changed'") {
+          filter.type = type.replace(',instance.changed', ''); // before 1.1.0
+        } else await retries.wait(error);
       }
     }
   }
@@ -715,14 +719,12 @@ function parsed(text) {
 const kindOf = (path) => /^\/v1\/(members\/|[\w-]+)/.exec(path)[1];
 
 // Many responses have their warning only in the header.
-function withWarning(answer, { warning }) {
-  return warning && !answer?.warning ? { ...answer, warning } : answer;
-}
+const withWarning = (answer, { warning }) => (
+  warning && !answer?.warning ? { ...answer, warning } : answer);
 
 // The agent sends UTF-8, but Node and browsers read each byte of a header as one character.
-function headerText(value) {
-  return new TextDecoder().decode(Uint8Array.from(value, (byte) => byte.charCodeAt(0)));
-}
+const headerText = (value) => (
+  new TextDecoder().decode(Uint8Array.from(value, (byte) => byte.charCodeAt(0))));
 
 function refused({ status, retryAfter }, text, warning) {
   // A proxy can send any body, and a date in Retry-After.
@@ -740,9 +742,8 @@ function refused({ status, retryAfter }, text, warning) {
 }
 
 // An agent before 0.14.0 would match nothing with a negated tag, but it rejects this parameter.
-function negation(tags) {
-  return [tags].flat().some((tag) => /^(![\w./-]+$|[\w./-]+!=)/.test(tag)) ? 1 : undefined;
-}
+const negation = (tags) => (
+  [tags].flat().some((tag) => /^(![\w./-]+$|[\w./-]+!=)/.test(tag)) ? 1 : undefined);
 
 export function query({ nearMin, ...values }) {
   const set = Object.entries({ near_min: nearMin, negation: negation(values.tag), ...values })
@@ -757,9 +758,8 @@ function detailOf(error) {
   return new TextDecoder().decode(bytes.subarray(0, DETAIL_BYTES), { stream: true });
 }
 
-function payloadField(payload) {
-  return payload instanceof Uint8Array ? { payload_base64: toBase64(payload) } : { payload };
-}
+const payloadField = (payload) => (
+  payload instanceof Uint8Array ? { payload_base64: toBase64(payload) } : { payload });
 
 // An agent before 1.0.0 cannot skip events, so the client checks the prefix, too.
 function isSkipped({ type, payload, payload_base64: base64 }, prefix) {
