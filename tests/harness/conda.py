@@ -9,21 +9,24 @@ from pathlib import Path
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 
 
-def install(name: str, version: str) -> str:
-    """Returns the directory of the installation, or an empty string without micromamba."""
+def install(name: str, version: str, *others: str) -> str:
+    """Returns the directory of the installation, or an empty string without micromamba.
+
+    `others` are further packages for the same directory.
+    """
     prefix = CACHE / f"muster-{name}-{version}"
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(f"{prefix}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         # conda writes the prefix into its files, so a cache that was moved is of no use.
-        complete = prefix / "complete"
-        if not complete.exists() or complete.read_text() != str(prefix):
+        complete, contents = prefix / "complete", " ".join([str(prefix), *others])
+        if not complete.exists() or complete.read_text() != contents:
             if not shutil.which("micromamba"):
                 print(f"skipped: conda-forge's {name}, which needs micromamba", flush=True)
                 return ""
             shutil.rmtree(prefix, ignore_errors=True)
             subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix,
                             "--override-channels", "--channel", "conda-forge",
-                            f"{name}={version}"], check=True)
-            complete.write_text(str(prefix))
+                            f"{name}={version}", *others], check=True)
+            complete.write_text(contents)
     return str(prefix)

@@ -128,6 +128,10 @@ STAGES = {
     "conda": Stage(
         "the manual's recipes with conda-forge's nginx, Traefik and Prometheus (needs root)",
         Script("tests/system/run balancers --conda")),
+    "python-servers": Stage("the clients, with all Python servers (needs root)",
+                            Bazel(targets="//tests/system:clients_long"), "stacks"),
+    "conda-clients": Stage("the clients with conda-forge's Python, Go and Node (needs root)",
+                           Script("tests/system/run clients --conda")),
     "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
         targets="//tests/system:storage",
         command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
@@ -142,7 +146,7 @@ STAGES = {
 GROUPS = {
     "all": "lint build quick rest layers sanitized package manual supervisors editor",
     "release": "bench long-sweeps threads long-threads checked long-checked long-sanitized "
-               "packaged long-stacks long-clients conda power-cuts burst scale fuzz files bazel "
-               "modules artifacts",
+               "packaged long-stacks long-clients conda python-servers conda-clients "
+               "power-cuts burst scale fuzz files bazel modules artifacts",
     "tidy": "lint clang-tidy editor",
 }

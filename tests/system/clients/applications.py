@@ -18,9 +18,11 @@ from tests.harness import rack
 
 DRIVERS = Path(__file__).resolve().parent / "drivers"
 GO_DRIVER = f"{rack.TOP}/go-driver"
+PYTHON = os.environ.get("CLIENT_PYTHON", "/usr/bin/python3")
 COMMANDS = {
-    "python": ["/usr/bin/python3", DRIVERS / "driver.py"],
-    "asyncio": ["/usr/bin/python3", DRIVERS / "driver.py", "--async"],
+    "python": [PYTHON, DRIVERS / "driver.py"],
+    "asyncio": [PYTHON, DRIVERS / "driver.py", "--async"],
+    "requests": [PYTHON, DRIVERS / "driver.py", "--requests"],
     "go": [GO_DRIVER],
     "node": ["node", DRIVERS / "driver.js"],
 }
@@ -37,8 +39,8 @@ class Driver:
         self.port = 8000 + list(COMMANDS).index(language)  # for a service of its own
         with open(host.log_file, "ab") as log:
             self.process = subprocess.Popen(
-                [*host.namespace, *COMMANDS[language]], encoding="utf-8", stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE, stderr=log,
+                [*host.namespace, *host.before, *COMMANDS[language]], encoding="utf-8",
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                 env={**host.environment, "MUSTER_AGENT": f"unix:{host.socket}",
                      "PYTHONPATH": str(DRIVERS.parents[3] / "src/python")})
         host.processes.append(self.process)
@@ -74,10 +76,15 @@ class Driver:
 
     def post(self, text, name="web"):
         result = self.do("call", url=f"http://{name}/{text}", method="POST", body=text)
-        assert result == {"status": 200, "body": text}, result
+        assert (result["status"], result["body"]) == (200, text), result
 
 
 def drivers_on(host, **connection):
+    return [Driver(language, host, **connection) for language in COMMANDS if language != "requests"]
+
+
+def callers_on(host, **connection):
+    """Adds the driver for requests, which differs from that for Python only in its calls."""
     return [Driver(language, host, **connection) for language in COMMANDS]
 
 
@@ -125,10 +132,10 @@ class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
     request_queue_size = 64
 
-    def __init__(self, host, port, keep_alive=True):
+    def __init__(self, host, port, keep_alive=True, handler=Handler):
         self.requests, self.connections, self.keep_alive = [], [], keep_alive
         with host.entered():
-            super().__init__(("0.0.0.0", port), Handler)
+            super().__init__(("0.0.0.0", port), handler)
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def stop(self):

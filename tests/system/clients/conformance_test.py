@@ -11,7 +11,7 @@ from tests.harness import agents
 from tests.harness import rack
 from tests.harness import timing
 from tests.harness.rack import stays, until, with_tolerance
-from tests.system.clients.applications import Driver, Server, drivers_on, for_each
+from tests.system.clients.applications import Driver, Server, callers_on, drivers_on, for_each
 
 
 def offer(host, **fields):
@@ -56,7 +56,7 @@ class ConformanceTest(rack.RackTest):
         servers = [self.serve(host, **options) for host in others]
         for host in others:
             offer(host)
-        drivers = drivers_on(first)
+        drivers = callers_on(first)
         resolve(drivers, others)
         return drivers, servers
 
@@ -170,7 +170,7 @@ class ConformanceTest(rack.RackTest):
                 self.assertEqual(sorted(int(path) for each in servers for path in each.requests),
                                  list(range(1, count + 1)))
 
-        for_each(drivers_on(first), scenario)
+        for_each(callers_on(first), scenario)
 
     @timing.test(limit=0.5)  # half of the connect timeout
     def test_requests_fail_over_before_a_host_crash_is_detected(self):

@@ -1,7 +1,30 @@
+import os
+import sys
+
 from tests.harness import conda
 from tests.harness import rack
+from tests.harness import unpacked
+
+# The tutorial of 1.0.0 needs these in addition to the packages of tools/setup.
+TUTORIAL_PACKAGES = [f"python3-{name}" for name in
+                     "asgiref fastapi pydantic starlette typing-extensions uvicorn wsproto".split()]
+
+
+def from_conda():
+    """The newest versions of conda-forge, which has no gunicorn for its newest Python yet."""
+    libraries = ["httpx=0.28.1", "requests=2.34.2", "gevent"]
+    if not (python := conda.install("python", "3.15.1", *libraries)):
+        sys.exit("--conda needs micromamba on the PATH")
+    servers = conda.install("gunicorn", "25.1.0", "python=3.14", *libraries)
+    go, node = conda.install("go-nocgo", "1.26.3"), conda.install("nodejs", "26.10.0")
+    return {"CLIENT_PYTHON": f"{python}/bin/python3", "GUNICORN_PYTHON": f"{servers}/bin/python3",
+            "PATH": f"{go}/bin:{node}/bin:{os.environ['PATH']}", "CGO_ENABLED": "0"}
 
 
 def variables(options):
+    more = from_conda() if options.conda else {}
+    if options.released:
+        root = unpacked.unpack("muster-fastapi", TUTORIAL_PACKAGES)
+        more["TUTORIAL_PACKAGES"] = f"{root}/usr/lib/python3/dist-packages"
     return {"HOME": rack.TOP, "GOCACHE": f"{conda.CACHE}/go-build", "GOPROXY": "off",
-            "LANG": "C.UTF-8"}
+            "LANG": "C.UTF-8", **more}

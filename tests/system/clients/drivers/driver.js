@@ -7,6 +7,7 @@ const { createInterface } = require('node:readline');
 const registrations = new Map();
 const resolvers = new Map();
 let muster;
+let fetchOptions;
 
 const print = (value) => console.log(JSON.stringify(value));
 const warn = (error) => print({ warning: error.message ?? error });
@@ -22,14 +23,24 @@ async function resolver(name, near = false) {
   return resolvers.get(key);
 }
 
+async function firstByte(response) {
+  const reader = response.body.getReader();
+  const { value } = await reader.read();
+  await reader.cancel();
+  return String.fromCharCode(value[0]);
+}
+
 const operations = {
-  async connect({ url, token, ca_file: caFile }) {
+  async connect({ url, token, ca_file: caFile, near, ...options }) {
     const { Muster } = await import('../../../../src/js/client/index.js');
     const ca = caFile && readFileSync(caFile);
     muster = new Muster(url, { token, ca, onWarning: warn, onRetry: warn });
+    const connectTimeout = options.connect_timeout && options.connect_timeout * 1000;
+    fetchOptions = { near, connectTimeout, directHosts: options.direct_hosts };
+    resolvers.clear();
   },
-  async register({ name, port, weight, tags }) {
-    registrations.set(name, await muster.register(name, port, { weight, tags }));
+  async register({ name, port, weight, tags, check }) {
+    registrations.set(name, await muster.register(name, port, { weight, tags, check }));
   },
   deregister: ({ name }) => registrations.get(name).close(),
   instances: async ({ name }) => (await resolver(name)).instances.map(({ address }) => address),
@@ -37,10 +48,25 @@ const operations = {
     const service = await resolver(name, near);
     return Array.from({ length: count }, () => service.pick().address);
   },
-  async call({ url, method, body }) {
-    const response = await muster.fetch(url,
-      { method, body: body || undefined });
-    return { status: response.status, body: await response.text() };
+  async call({ url, method, headers, body, repeat = 1, stream, timeout, manual, peek, plain }) {
+    const text = body?.repeat(repeat) || undefined;
+    const init = {
+      method,
+      headers,
+      body: stream ? new Blob([text]).stream() : text,
+      duplex: 'half',
+      redirect: manual ? 'manual' : 'follow',
+      signal: timeout && AbortSignal.timeout(timeout * 1000),
+    };
+    const response = await (
+      plain ? fetch(url, init) : muster.fetch(url, { ...init, ...fetchOptions }));
+    return {
+      status: response.status,
+      body: await (peek ? firstByte(response) : response.text()),
+      url: response.url,
+      redirected: response.redirected,
+      headers: Object.fromEntries(response.headers),
+    };
   },
   members: async () => statuses(await muster.members()),
   watch_members() {
@@ -68,7 +94,8 @@ async function main() {
     try {
       print({ result: await operations[command.op](command) ?? null });
     } catch (error) {
-      print({ error: error.message, code: error.name === 'MusterError' ? error.code : '' });
+      const code = error.name === 'MusterError' ? error.code : '';
+      print({ error: `${error.message} ${error.hint ?? ''}`, code, type: error.name });
     }
   }
   process.stdout.write('', () => process.exit());

@@ -1,18 +1,19 @@
-"""Drives the Python client by the protocol in ../README.md; with --async, its asyncio interface."""
+"""Drives the Python client by the protocol in ../README.md. It takes --async or --requests."""
 
 import asyncio
+import functools
 import inspect
 import json
 import sys
 import threading
 from pathlib import Path
 
-import httpx
-
 sys.dont_write_bytecode = True
+sys.modules["httpx._main"] = None  # Its optional command line takes a third of the import time.
 sys.path.append(str(Path(__file__).absolute().parents[4] / "src/python"))
 
-from muster_client import AsyncMuster, Gap, Muster, MusterError  # noqa: E402
+import httpx  # noqa: E402
+from muster_client import AsyncMuster, Gap, Muster  # noqa: E402
 
 IS_ASYNC = "--async" in sys.argv
 OUTPUT = threading.Lock()
@@ -31,12 +32,56 @@ def statuses(members):
     return {member.name: member.status for member in members}
 
 
+def describe(response, body):
+    return {"status": response.status_code, "body": body.decode(errors="replace"),
+            "url": str(response.url), "redirected": bool(response.history),
+            "headers": {name.lower(): value for name, value in response.headers.items()}}
+
+
+class Httpx:
+    def __init__(self, muster=None, **options):
+        self.client = httpx.Client(transport=muster and muster.transport(**options))
+
+    def call(self, body, stream, follow, peek, **request):
+        with self.client.stream(**request, content=iter([body]) if stream else body,
+                                follow_redirects=follow) as response:
+            return describe(response, next(response.iter_bytes(1)) if peek else response.read())
+
+
+class AsyncHttpx:
+    def __init__(self, muster=None, **options):
+        self.client = httpx.AsyncClient(transport=muster and muster.transport(**options))
+
+    async def call(self, body, stream, follow, peek, **request):
+        async def chunks():
+            yield body
+
+        async with self.client.stream(**request, content=chunks() if stream else body,
+                                      follow_redirects=follow) as response:
+            reading = anext(response.aiter_bytes(1)) if peek else response.aread()
+            return describe(response, await reading)
+
+
+class Requests:
+    def __init__(self, muster=None, **options):
+        import requests
+        from muster_client.requests import session
+        self.client = session(muster, **options) if muster else requests.Session()
+
+    def call(self, body, stream, follow, peek, **request):
+        with self.client.request(**request, data=iter([body]) if stream else body, stream=True,
+                                 allow_redirects=follow) as response:
+            return describe(response, next(response.iter_content(1)) if peek else response.content)
+
+
+Http = AsyncHttpx if IS_ASYNC else Requests if "--requests" in sys.argv else Httpx
+
+
 class Driver:
-    async def connect(self, url=None, token=None, ca_file=None):
-        client, http = (AsyncMuster, httpx.AsyncClient) if IS_ASYNC else (Muster, httpx.Client)
-        self.muster = client(url, token=token, ca_file=ca_file,
-                             on_warning=lambda text: emit(warning=text))
-        self.http = http(transport=self.muster.transport())
+    async def connect(self, url=None, token=None, ca_file=None, **options):
+        self.muster = (AsyncMuster if IS_ASYNC else Muster)(
+            url, token=token, ca_file=ca_file, on_warning=lambda text: emit(warning=text))
+        self.http = functools.cache(lambda plain: Http() if plain else Http(self.muster, **options))
         self.registrations, self.tasks = {}, []
 
     async def register(self, name, port, **options):
@@ -53,9 +98,13 @@ class Driver:
         resolver = self.muster.resolve(name, near=near)
         return [(await done(resolver.pick())).address for _ in range(count)]
 
-    async def call(self, url, method, body=None):
-        response = await done(self.http.request(method, url, content=body))
-        return {"status": response.status_code, "body": response.text}
+    async def call(self, url, method="GET", headers=None, body="", repeat=1, stream=False,
+                   timeout=None, manual=False, peek=False, plain=False, fresh=False):
+        if fresh:
+            self.http.cache_clear()
+        return await done(self.http(plain).call(
+            body.encode() * repeat or None, stream, not manual, peek,
+            method=method, url=url, headers=headers, timeout=timeout))
 
     async def members(self):
         return statuses(await done(self.muster.members()))
@@ -102,8 +151,8 @@ async def main():
         command = json.loads(line)
         try:
             emit(result=await getattr(driver, command.pop("op"))(**command))
-        except (MusterError, httpx.HTTPError) as error:
-            emit(error=str(error), code=getattr(error, "code", ""))
+        except Exception as error:
+            emit(error=str(error), code=getattr(error, "code", ""), type=type(error).__name__)
 
 
 asyncio.run(main())

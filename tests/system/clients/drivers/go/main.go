@@ -7,33 +7,35 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log"
-	"net/http"
 	"os"
-	"strings"
 	"sync"
 
 	"muster.invalid/muster"
 )
 
 type command struct {
-	Op, URL, Token, Name, Method, Body, Payload, Key, Cursor string
+	Op, URL, Token, Name, Method, Body, Payload, Key, Cursor, Check string
 
-	CAFile              string `json:"ca_file"`
-	Port, Weight, Count int
-	Tags                map[string]string
-	Near                bool
+	CAFile         string   `json:"ca_file"`
+	DirectHosts    []string `json:"direct_hosts"`
+	ConnectTimeout float64  `json:"connect_timeout"`
+
+	Port, Weight, Count, Repeat int
+	Timeout                     float64
+	Tags, Headers               map[string]string
+
+	Near, Replay, Stream, Manual, Peek, Plain, Fresh bool
 }
 
 type object = map[string]any
 
 var (
 	ctx           = context.Background()
-	agent         = muster.Client{OnWarning: warn}
-	services      = agent.HTTPClient()
+	agent         *muster.Client
+	connection    command
 	registrations = map[string]*muster.Registration{}
-	resolvers     = map[string]*muster.Resolver{}
+	resolvers     map[string]*muster.Resolver
 	output        sync.Mutex
 )
 
@@ -49,12 +51,12 @@ func warn(err error) { emit(object{"warning": err.Error()}) }
 
 func main() {
 	for input := json.NewDecoder(os.Stdin); input.More(); {
-		var c command
+		c := command{Repeat: 1}
 		if err := input.Decode(&c); err != nil {
 			log.Fatal(err)
 		}
 		if result, err := c.run(); err != nil {
-			emit(object{"error": err.Error(), "code": muster.ErrorCode(err)})
+			emit(object{"error": err.Error(), "code": muster.ErrorCode(err), "type": typeOf(err)})
 		} else {
 			emit(object{"result": result})
 		}
@@ -67,7 +69,9 @@ func (c command) run() (result any, err error) {
 	case "connect":
 		err = c.connect()
 	case "register":
-		service := muster.Service{Name: c.Name, Port: c.Port, Weight: c.Weight, Tags: c.Tags}
+		service := muster.Service{
+			Name: c.Name, Port: c.Port, Weight: c.Weight, Tags: c.Tags, Check: c.Check,
+		}
 		registrations[c.Name], err = agent.Register(ctx, service)
 	case "deregister":
 		err = registrations[c.Name].Close()
@@ -120,7 +124,11 @@ func (c command) run() (result any, err error) {
 }
 
 func (c command) connect() error {
-	agent.Agent, agent.Token = c.URL, c.Token
+	agent = &muster.Client{
+		Agent: c.URL, Token: c.Token, OnWarning: warn, DirectHosts: c.DirectHosts, Replay: c.Replay,
+	}
+	connection, resolvers = c, map[string]*muster.Resolver{}
+	resetHTTPClients()
 	if c.CAFile == "" {
 		return nil
 	}
@@ -136,20 +144,6 @@ func (c command) resolver() *muster.Resolver {
 		resolvers[key] = agent.Resolve(c.Name, &muster.ResolveOptions{Near: c.Near})
 	}
 	return resolvers[key]
-}
-
-func (c command) call() (any, error) {
-	request, err := http.NewRequest(c.Method, c.URL, strings.NewReader(c.Body))
-	if err != nil {
-		return nil, err
-	}
-	response, err := services.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	return object{"status": response.StatusCode, "body": string(body)}, err
 }
 
 func follow(events *muster.Subscription) {
