@@ -82,7 +82,8 @@ test('the packed files are reproducible, with the licence and the version of Mus
     const content = (file) => run(scratch, 'tar', '-xOf', path, `package/${file}`);
     assert.match(await content('LICENSE'), /Permission is hereby granted/);
     assert.match(await content('README.md'), /npm install \.\//);
-    assert.ok(source.includes(`"${JSON.parse(await content('package.json')).version}"`));
+    assert.ok(source.includes(`"${JSON.parse(await content('package.json')).version}"`),
+      `src/js/${name}/package.json must have the version of src/base/version.cc`);
   }
 });
 
