@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { MusterError, PASSING } from './client.js';
 
-export const RETRY_MS = { transient: 200, rejected: 1_000 };
+const RETRY_MS = { transient: 200, rejected: 1_000 };
 const MAX_DURATION_MS = 3_600_000;
 
 /**

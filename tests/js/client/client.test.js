@@ -155,6 +155,21 @@ test('services are watched as members are', async () => {
   await lists.return();
 });
 
+test('a watcher follows instance.changed, except while the agent is too old for it', async () => {
+  const error = { code: 'bad_request', message: "unknown event type 'instance.changed'" };
+  agent.refusals.push([400, {}, { error }]);
+  const lists = muster.watchServices();
+  await next(lists);
+  agent.cut();
+  await next(lists);
+  assert.deepEqual(agent.requests.flatMap(({ types }) => types?.includes('instance.changed') ?? []),
+    [true, false, true]);
+  Object.assign(agent, { version: 2, services: [{ phase: 'broken' }] });
+  agent.publish({ type: 'instance.changed', version: '2' });
+  assert.deepEqual(await next(lists), [{ phase: 'broken' }]);
+  await lists.return();
+});
+
 test('a list has its warning, and a watcher yields again when that ends', async () => {
   const warnings = [];
   muster = new Muster(agent.path, { onWarning: (warning) => warnings.push(warning) });

@@ -56,6 +56,7 @@ export class FakeAgent {
     const body = bytes.length > 0 ? JSON.parse(bytes) : '';
     this.authorization = request.headers.authorization;
     const asked = { method: request.method, path: pathname, body, bytes: bytes.length, response };
+    asked.types = searchParams.get('type');
     this.requests.push(asked);
     if (this.header) {
       response.setHeader('muster-warning', Buffer.from(this.header).toString('latin1'));

@@ -42,11 +42,12 @@ await muster.answer('cache.size', () => 17);
 // @ts-expect-error A payload is text or bytes.
 await muster.send('cache.drop', { id: 17 });
 
-const registration = await muster.register('shop', 8080, { weight: 2, drain: 500 });
+const registration = await muster.register('shop', 8080, { weight: 2, drain: 500, check: 'tcp' });
 const shop = await muster.resolve('shop', { near: true });
 shop.instances.includes(shop.pick());
 const response = await muster.fetch('http://shop/', { method: 'POST', connectTimeout: 200 });
 response.headers.get('etag');
+await new Muster(undefined, { directHosts: ['minio'] }).fetch('http://shop/', { directHosts: [] });
 muster.fetch satisfies typeof fetch;
 await registration.close();
 
