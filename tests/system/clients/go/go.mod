@@ -5,6 +5,7 @@ go 1.19
 // The versions are arbitrary, because the packages of Debian replace them.
 require (
 	github.com/golang/protobuf v1.99.0
+	github.com/lib/pq v1.99.0
 	golang.org/x/net v1.99.0
 	golang.org/x/sys v1.99.0
 	golang.org/x/text v1.99.0
@@ -16,6 +17,7 @@ require (
 
 replace (
 	github.com/golang/protobuf => /usr/share/gocode/src/github.com/golang/protobuf
+	github.com/lib/pq => /usr/share/gocode/src/github.com/lib/pq
 	golang.org/x/net => /usr/share/gocode/src/golang.org/x/net
 	golang.org/x/sys => /usr/share/gocode/src/golang.org/x/sys
 	golang.org/x/text => /usr/share/gocode/src/golang.org/x/text
