@@ -11,13 +11,14 @@ TUTORIAL_PACKAGES = [f"python3-{name}" for name in
 
 
 def from_conda():
-    """The newest versions of conda-forge, which has no gunicorn for its newest Python yet."""
-    libraries = ["httpx=0.28.1", "requests=2.34.2", "gevent"]
+    """The newest versions of conda-forge, which lacks gunicorn and gevent for Python 3.15."""
+    libraries = ["httpx=0.28.1", "requests=2.34.2"]
     if not (python := conda.install("python", "3.15.1", *libraries)):
         sys.exit("--conda needs micromamba on the PATH")
-    servers = conda.install("gunicorn", "25.1.0", "python=3.14", *libraries)
+    servers = conda.install("gunicorn", "25.1.0", "python=3.14", "gevent=25.9.1", "uvicorn",
+                            *libraries)
     go, node = conda.install("go-nocgo", "1.26.3"), conda.install("nodejs", "26.10.0")
-    return {"CLIENT_PYTHON": f"{python}/bin/python3", "GUNICORN_PYTHON": f"{servers}/bin/python3",
+    return {"CLIENT_PYTHON": f"{python}/bin/python3", "SERVER_PYTHON": f"{servers}/bin/python3",
             "PATH": f"{go}/bin:{node}/bin:{os.environ['PATH']}", "CGO_ENABLED": "0"}
 
 
