@@ -48,6 +48,17 @@ class Resolver(Resource):
         self._wait()
         return self._choose()
 
+    def _start(self, is_current: bool) -> None:
+        self._ready = threading.Event()
+        if is_current:
+            self._ready.set()
+        self._deadline = self._refresh_at = 0.0
+        self._backoff = Backoff(self._agent, self._scope)
+        self._has_thread = not (threads_stall() or _uwsgi.is_parent())
+        if self._has_thread:
+            pid = os.getpid()
+            self._run_in_background(lambda: self._follow(pid))
+
     def _wait(self) -> None:
         while (seconds := self._time_to_wait()) > 0 and not self._has_thread:
             time.sleep(min(seconds, REFRESH_INTERVAL))
@@ -85,18 +96,6 @@ class Resolver(Resource):
     def _no_instances(self) -> ResolveError:
         return ResolveError("no_instances", f"the service {self._name!r} has no usable instance",
                             f"see 'muster services {self._name}'")
-
-    def _start(self, is_current: bool) -> None:
-        self._ready = threading.Event()
-        if is_current:
-            self._ready.set()
-        self._deadline: float = 0
-        self._refresh_at: float = 0
-        self._backoff = Backoff(self._agent, self._scope)
-        self._has_thread = not (threads_stall() or _uwsgi.is_parent())
-        if self._has_thread:
-            pid = os.getpid()
-            self._run_in_background(lambda: self._follow(pid))
 
     def _follow(self, pid: int) -> None:
         last = None

@@ -27,7 +27,7 @@ def started_with_server() -> bool:
     """False for a process that may be a replacement, or may have been started on demand."""
     if not worker_id() or _api.opt.keys() & {"cheap", "cheaper"}:
         return False
-    return bool(_api.workers()[worker_id() - 1]["respawn_count"] <= 1)
+    return not (_api.masterpid() and _api.workers()[worker_id() - 1]["respawn_count"])
 
 
 def call_after_fork(function: Callable[[], None]) -> None:

@@ -1,87 +1,11 @@
-"""What only the Python client has: pip installation, forks, and asyncio cancellation.
+"""What only the Python client has, such as forks, `with` blocks and asyncio cancellation."""
 
-To test conda-forge's httpx, run the suite with that environment's bin directory first in PATH.
-"""
-
-import importlib.util
-import shutil
-import subprocess
-import sys
-import textwrap
-from pathlib import Path
-
-from tests.harness import agents
 from tests.harness import rack
-
-SOURCE = Path(__file__).absolute().parents[3] / "src/python"
-DEBIAN_PYTHON = "/usr/bin/python3"
-HAS_HTTPX = bool(importlib.util.find_spec("httpx"))
-PRELUDE = """
-import asyncio, os, queue, socket, threading, time, unittest
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-import httpx
-from muster_client import *
-
-raises = unittest.TestCase().assertRaisesRegex
-
-def until(condition):
-    for _ in range(2000):
-        if condition():
-            return
-        time.sleep(0.05)
-    raise TimeoutError
-
-class Echo(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_GET(self):
-        self.send_response(204)
-        self.send_header("Peer", self.client_address[1])
-        self.send_header("Target", self.headers["Host"] + self.path)
-        self.end_headers()
-
-socket.getfqdn = str  # The server would wait for DNS, which this network lacks.
-server = ThreadingHTTPServer(("", 0), Echo)
-threading.Thread(target=server.serve_forever, daemon=True).start()
-"""
+from tests.system.clients import python_programs
+from tests.system.clients.python_programs import SERVER_PYTHON
 
 
-def run(*command, **variables):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=agents.DEADLINE,
-                          env={**agents.clean_environment(), **variables})
-    assert done.returncode == 0 and "Traceback" not in done.stderr, done.stdout + done.stderr
-    return done.stdout
-
-
-class PythonTest(rack.RackTest):
-    def setUp(self):
-        super().setUp()
-        self.directory = self.rack.folder
-        self.host, = self.rack.start(1)
-
-    def execute(self, program, path=SOURCE):
-        return run(*self.host.namespace, sys.executable if HAS_HTTPX else DEBIAN_PYTHON, "-B", "-c",
-                   PRELUDE + textwrap.dedent(program), PYTHONPATH=str(path),
-                   MUSTER_AGENT=self.host.socket)
-
-    def test_python_installs_from_a_wheel_and_a_git_url(self):
-        repository = f"{self.directory}/repository"
-        source = shutil.copytree(SOURCE, f"{repository}/src/python")
-        for words in "init", "add .", "-c user.name=a -c user.email=a@example.org commit -m a":
-            run("git", "-C", repository, *words.split())
-        pip = [DEBIAN_PYTHON, "-m", "pip"]
-        offline = ["--no-index", "--no-build-isolation"]
-        run(*pip, "wheel", *offline, "--no-deps", "--wheel-dir", self.directory, source)
-        wheel, = Path(self.directory).glob("*.whl")
-        url = f"git+file://{repository}#subdirectory=src/python"
-        for name, package in ("wheel", wheel), ("git", url):
-            venv = Path(self.directory, name)
-            run(DEBIAN_PYTHON, "-m", "venv", "--system-site-packages", "--without-pip", venv)
-            run(venv / "bin/python", "-m", "pip", "install", *offline, package)
-            marker, = venv.glob("lib/*/site-packages/muster_client/py.typed")
-            output = self.execute("print(Muster().members()[0].name)", marker.parents[1])
-            self.assertEqual(output, "n1\n")
-
+class PythonTest(python_programs.ProgramTest):
     def test_python_forked_child_works_without_disturbing_its_parent(self):
         self.execute("""
             muster, events = Muster(), queue.SimpleQueue()
@@ -164,6 +88,10 @@ class PythonTest(rack.RackTest):
             assert muster.members(tags="role:web") == [] and "role:web" in warnings[-1]
             raises(MusterError, "999", muster.register, "web", 80, weight=999)
             raises(MusterError, "not the address", Muster, "n1")
+            raises(ValueError, "must be a dict", muster.register, "web", 80, tags=["v=2"])
+            for entry in "http://a", "a:80", "*.a":
+                raises(ValueError, "invalid entry", muster.transport, direct_hosts=[entry])
+            raises(TypeError, "httpx.Client", muster.transport().handle_request, object())
             raises(TypeError, "json.dumps", muster.send, "a", {})
             raises(httpx.ConnectError, "no usable instance", http.get, "http://none/")
             raises(httpx.ConnectError, "direct_hosts", http.get, "http://web:8080/")
@@ -222,4 +150,117 @@ class PythonTest(rack.RackTest):
             with socket.create_server(f"{state}/muster/agent.sock", family=socket.AF_UNIX):
                 raises(MusterError, "several agents", muster.members)
             assert muster.members()[0].name == "n1"
+        """)
+
+    def test_python_with_block_is_a_crash_only_with_a_check_and_an_exception(self):
+        self.execute("""
+            def register(muster, name, check="http:/health"):
+                registration = muster.register(name, server.server_port, check=check, drain=0)
+                until(muster.resolve(name).instances)
+                return registration
+
+            async def main():
+                async with await AsyncMuster().register("async", server.server_port, check="tcp"):
+                    until(Muster().resolve("async").instances)
+                    raise KeyError
+
+            with raises(KeyError, ""), register(Muster(), "error"):
+                raise KeyError
+            with raises(SystemExit, ""), register(Muster(), "exit"):
+                raise SystemExit
+            with raises(KeyError, ""), Muster() as muster:
+                register(muster, "client", ["tcp", "http:/health"])
+                register(muster, "unchecked", None)
+                raise KeyError
+            raises(KeyError, "", asyncio.run, main())
+        """)
+        rack.until(lambda: {each["service"]: each.get("phase")
+                            for each in self.host.get("/v1/services")["services"]},
+                   {"error": "broken", "client": "broken", "async": "broken",
+                    "exit": "stopped", "unchecked": "stopped"})
+
+    def test_python_registers_and_drains_although_the_agent_is_busy(self):
+        self.execute(r"""
+            import json, muster_client._registration
+            muster_client._registration.BUSY_TIMEOUT = 100
+
+            def respond(self):
+                seen.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                status = (200, 429, 503)[len(seen) % 3]
+                self.wfile.write(b"HTTP/1.0 %d X\r\n\r\n{}\n" % status)
+                self.close_connection = status != 200 or "hold" not in self.path
+
+            Echo.do_PUT, seen = respond, []
+            with Muster(f"127.0.0.1:{server.server_port}").register("web", 80, drain=0) as held:
+                until(lambda: held.is_registered)
+            assert [each["status"] for each in seen] == 3 * ["up"] + 3 * ["draining"], seen
+        """)
+
+    def test_python_background_work_survives_and_reports_any_failure(self):
+        self.execute("""
+            import logging.handlers, sys, muster_client._streams
+            from unittest import mock
+            muster_client._streams.SLOW_HANDLER_SECONDS = 0.05
+            log = logging.handlers.BufferingHandler(1000)
+            logging.getLogger("muster").addHandler(log)
+
+            def count(text):
+                return sum(text in each.getMessage() for each in log.buffer)
+
+            muster, release = Muster(), threading.Event()
+            first, second = (muster.register("web", 80, drain=0) for _ in range(2))
+            with mock.patch("httpx.HTTPTransport", side_effect=TypeError("surprise")):
+                web = muster.resolve("web")
+                until(lambda: count("surprise") == 2)
+            first.close()
+            until(lambda: second.is_registered and web.instances())
+
+            muster.on_event("job", lambda event: sys.exit(release.wait()))
+            for _ in range(2):
+                muster.send("job")
+            until(lambda: count("has not finished"))
+            release.set()
+            until(lambda: count("the handler failed") == 2)
+        """)
+
+    def test_python_gevent_repeats_no_work_after_a_fork(self):
+        self.execute("""
+            import gevent, subprocess, tempfile
+            warnings, events, ledger = [], [], tempfile.TemporaryFile(buffering=0)
+            muster = Muster(on_warning=warnings.append)
+            held = muster.register("web", 80, drain=0)
+            muster.on_event("a", lambda event: events.append(event.text))
+            until(muster.resolve("web").instances)
+            for _ in range(5):
+                job = gevent.spawn(ledger.write, b"x")
+                subprocess.run(["true"])
+                job.join()
+            assert ledger.tell() == 5
+            if child := os.fork():
+                assert os.waitpid(child, 0)[1] == 0 and held.is_registered
+                held.close()
+                until(lambda: not muster.resolve("web").instances())
+            else:
+                for text in "12":
+                    muster.send("a", text)
+            until(lambda: "2" in events)
+            assert (events, warnings) == (["1", "2"], []), (events, warnings)
+        """, first="from gevent import monkey; monkey.patch_all()", python=SERVER_PYTHON)
+
+    def test_python_requests_adapter_applies_max_retries(self):
+        self.execute("""
+            import requests, urllib3
+            from muster_client.requests import session
+
+            class Retry(urllib3.Retry):
+                def sleep(self):
+                    pauses.append(self.total)
+
+            muster, pauses = Muster(), []
+            muster.register("web", 1)
+            until(muster.resolve("web").instances)
+            http = session(muster, max_retries=Retry(2))
+            raises(requests.ConnectionError, "'web' at 10.22.0.1:1: ", http.post, "http://web/")
+            assert pauses == [1, 0]
+            raises(TypeError, "needs a Muster", session, AsyncMuster())
         """)
