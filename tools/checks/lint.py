@@ -103,7 +103,8 @@ def mypy(paths: list[str]) -> Iterator[Run]:
     for path in paths:
         folders[os.path.dirname(path)].append(path)
     for folder, inside in folders.items():
-        is_package = folder in ("tools/checks", "bench/crowd", "bench/scale")
+        is_package = folder in ("tools/checks", "bench/crowd", "bench/scale",
+                                "src/python/muster_client")
         places = "tools" if is_package else f"{folder or '.'}:tools"
         # New files may use older ones, which have no types.
         yield Run(["env", f"MYPYPATH={places}", "mypy", "--strict", "--allow-untyped-calls",

@@ -1,11 +1,13 @@
 """Service registration."""
 
 import os
+import select
 import time
+from contextlib import suppress
 from typing import Iterator
 
 from . import _uwsgi
-from ._agent import Agent, Backoff, as_muster_error, segment
+from ._agent import STREAM_TIMEOUT, Agent, Backoff, as_muster_error, segment
 from ._lifetime import Resource
 from ._threads import threads_stall
 from ._types import Json, MusterError
@@ -26,9 +28,12 @@ class Registration(Resource):
         self._is_held = self._was_held = self._is_draining = False
         self._drained_at = 0.0
         self._pid = os.getpid()
+        self._shared: int | None = None  # the connection of uWSGI's master
         self._steps = self._hold(is_standby=False)
         super().__init__(agent)
         next(self._steps, None)
+        if self._is_held and _uwsgi.is_master():
+            self._shared = self._scope.duplicate_socket()
         if threads_stall():
             agent.warn(f"{service} cannot register again after an agent restart, because uWSGI "
                        "runs no background threads; add --enable-threads, or use 'muster run'")
@@ -99,11 +104,22 @@ class Registration(Resource):
 
     def _keep_holding(self) -> None:
         for _ in self._steps:
-            pass
+            if not self._is_held:
+                self._read_for_master()
+
+    def _read_for_master(self) -> None:
+        """Discards heartbeats until they stop, because the agent drops a client that lags."""
+        with suppress(OSError):
+            while self._shared is not None and not self.closed:
+                ready, _, _ = select.select([self._shared], [], [], STREAM_TIMEOUT)
+                if not ready or self.closed or not os.read(self._shared, 4096):
+                    return
 
     def _after_fork(self) -> None:
         if not self._is_deferred or _uwsgi.worker_id() > 1:
             self._scope.cancel()  # A worker that exits must not drain its parent's instance.
+            if self._shared is not None:
+                os.close(self._shared)
             return
         if self._pid != os.getpid():
             # uWSGI's master has no thread to reconnect, so this worker takes over if necessary.

@@ -10,7 +10,7 @@ from . import _uwsgi
 from ._agent import Agent, Backoff, Tags, as_muster_error, tag_filter
 from ._balancer import Balancer
 from ._lifetime import Resource
-from ._threads import threads_stall
+from ._threads import threads_are_green, threads_stall
 from ._types import Instance, Json, Listing, MusterError, ResolveError, parse_instance
 
 FIRST_LIST_TIMEOUT = 5.0
@@ -144,4 +144,6 @@ class Resolver(Resource):
         self._backoff.reset()
 
     def _after_fork(self) -> None:
-        self._start(is_current=self._last_good is not None and self._has_thread)
+        # A parent may not run its greenlets, as in gunicorn 25.
+        was_following = self._has_thread and not threads_are_green()
+        self._start(is_current=was_following and self._last_good is not None)

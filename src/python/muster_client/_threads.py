@@ -10,18 +10,18 @@ from typing import Callable
 from . import _uwsgi
 
 
-def _are_green() -> bool:
+def threads_are_green() -> bool:
     return not inspect.isbuiltin(_thread.start_new_thread)
 
 
 def threads_stall() -> bool:
     """Whether background threads run only while the process handles a request."""
-    return _uwsgi.blocks_threads() and not _are_green()
+    return _uwsgi.blocks_threads() and not threads_are_green()
 
 
 def socket_owner() -> int:
     """Callers with the same result can share connections. A green socket has one native thread."""
-    return threading.get_native_id() if _are_green() else os.getpid()
+    return threading.get_native_id() if threads_are_green() else os.getpid()
 
 
 def spawn(target: Callable[[], object]) -> None:
@@ -30,7 +30,7 @@ def spawn(target: Callable[[], object]) -> None:
     if monkey and threading.get_native_id() != os.getpid():
         # Only the main thread is certain to keep running its greenlets.
         monkey.get_original("_thread", "start_new_thread")(target, ())
-    elif monkey or _are_green():
+    elif monkey or threads_are_green():
         # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
         _thread.start_new_thread(target, ())
     else:

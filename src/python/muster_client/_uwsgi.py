@@ -13,6 +13,11 @@ def is_parent() -> bool:
     return bool(_api) and _api.worker_id() == 0 and _api.masterpid() in (0, os.getpid())
 
 
+def is_master() -> bool:
+    """False without --master, where the parent becomes the first worker."""
+    return is_parent() and bool(_api.masterpid())
+
+
 def blocks_threads() -> bool:
     """Without --enable-threads, an idle worker keeps the GIL."""
     return bool(_api) and not _api.has_threads

@@ -26,6 +26,8 @@ class ServerTest(python_programs.ProgramTest):
         for service in "web:81", "db:1":
             self.host.ask("PUT", f"/v1/services/{service}", {})
         shutil.copy(Path(__file__).with_name("python_app.py"), self.directory)
+        # In gunicorn 25.1, this feature fails under gevent, with any application.
+        (self.directory / "gunicorn.conf.py").write_text("control_socket_disable = True")
         self.port = 1
         self.server = self.host.spawn(
             "env", f"--chdir={self.directory}", f"PYTHONPATH={SOURCE}:.",
@@ -112,8 +114,14 @@ class OtherServersTest(ServerTest):
         self.check_server(f"{GUNICORN} -k gevent python_app")
 
     def test_gunicorn_with_gevent_patched_before_the_fork(self):
-        self.check_server(f"PATCH_FIRST=1 {GUNICORN} -k gevent --preload python_app",
-                          is_preloaded=True)
+        self.start(f"PATCH_FIRST=1 {GUNICORN} -k gevent --preload python_app")
+        self.check_worker()
+        self.replace_worker()
+        state = self.state()
+        self.assertEqual(state["ports"], [self.port])
+        # The worker's first events depend on whether this gunicorn's master runs greenlets.
+        self.host.succeeds("send change last")
+        until(lambda: self.lines(f"events-{state['pid']}")[-1:], ["last"])
 
     def test_gunicorn_with_asyncio(self):
         self.check_server(f"{GUNICORN} -k uvicorn.workers.UvicornWorker --preload python_app:asgi",
@@ -121,6 +129,18 @@ class OtherServersTest(ServerTest):
 
     def test_uwsgi_with_lazy_apps(self):
         self.check_server(f"{UWSGI} --master --enable-threads --lazy-apps")
+
+    def test_uwsgi_worker_reads_the_heartbeats_of_its_masters_registration(self):
+        def has_unread_data():
+            sockets = python_programs.run(*self.host.namespace, "ss", "--unix", "--processes")
+            return any(int(line.split()[2]) for line in sockets.splitlines()
+                       if f"pid={self.server.pid}," in line)
+
+        self.start(f"REGISTER=1 {UWSGI} --master --enable-threads")
+        os.kill(worker := self.idle_worker(), signal.SIGSTOP)
+        until(has_unread_data)
+        os.kill(worker, signal.SIGCONT)
+        until(has_unread_data, False)
 
     def test_uwsgi_without_a_master(self):
         self.start(f"REGISTER=1 {UWSGI} --enable-threads --processes 2")

@@ -4,6 +4,8 @@ from tests.harness import rack
 from tests.system.clients import python_programs
 from tests.system.clients.python_programs import SERVER_PYTHON
 
+GEVENT = "from gevent import monkey; monkey.patch_all()"
+
 
 class PythonTest(python_programs.ProgramTest):
     def test_python_forked_child_works_without_disturbing_its_parent(self):
@@ -245,7 +247,19 @@ class PythonTest(python_programs.ProgramTest):
                     muster.send("a", text)
             until(lambda: "2" in events)
             assert (events, warnings) == (["1", "2"], []), (events, warnings)
-        """, first="from gevent import monkey; monkey.patch_all()", python=SERVER_PYTHON)
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_child_of_a_blocked_parent_begins_with_a_gap(self):
+        self.execute("""
+            events, monotonic = [], time.monotonic
+            Muster().on_event("a", events.append)
+            time.monotonic = lambda: monotonic() + 3600
+            if child := os.fork():
+                assert os.waitpid(child, 0)[1] == 0
+            else:
+                until(lambda: events)
+                assert isinstance(events[0], Gap)
+        """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
