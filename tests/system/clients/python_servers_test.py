@@ -116,7 +116,9 @@ class OtherServersTest(ServerTest):
     def test_gunicorn_with_gevent_patched_before_the_fork(self):
         self.start(f"PATCH_FIRST=1 {GUNICORN} -k gevent --preload python_app")
         self.check_worker()
-        self.replace_worker()
+        pid = self.idle_worker()
+        self.server.send_signal(signal.SIGHUP)  # A patched gunicorn 25.1 reaps no killed worker.
+        until(lambda: os.path.exists(f"/proc/{pid}/exe"), False)
         state = self.state()
         self.assertEqual(state["ports"], [self.port])
         # The worker's first events depend on whether this gunicorn's master runs greenlets.
