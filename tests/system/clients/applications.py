@@ -19,7 +19,6 @@ from tests.harness import rack
 DRIVERS = Path(__file__).resolve().parent / "drivers"
 GO_DRIVER = f"{rack.TOP}/go-driver"
 PYTHON = os.environ.get("CLIENT_PYTHON", "/usr/bin/python3")
-SERVER_PYTHON = os.environ.get("SERVER_PYTHON", PYTHON)  # has gunicorn, gevent and uvicorn
 COMMANDS = {
     "python": [PYTHON, DRIVERS / "driver.py"],
     "asyncio": [PYTHON, DRIVERS / "driver.py", "--async"],

@@ -3,7 +3,9 @@
 A difference is allowed only for the clients that its row names.
 """
 
+import functools
 import re
+import subprocess
 
 from tests.harness import recipes
 
@@ -13,18 +15,18 @@ DRIVERS["All"] = set().union(*DRIVERS.values())
 FETCH_HEADERS = ("accept-encoding", "accept-language", "connection", "sec-fetch-mode", "user-agent")
 
 
-def _read_table():
+@functools.cache
+def _rows():
+    is_node_18 = subprocess.check_output(["node", "--version"]).startswith(b"v18.")
+    drivers = DRIVERS | {"Node 18": {"node"} if is_node_18 else set()}
     section = recipes.source("src/manual/calls.md").split("## Differences from the plain client")[1]
     _, *rows = re.findall(r"^\| (.+?) \| (.+?) \|", section, re.MULTILINE)
     return {(topic, driver) for topic, clients in rows
-            for client in clients.split(", ") for driver in DRIVERS[client]}
-
-
-_ROWS = _read_table()
+            for client in clients.split(", ") for driver in drivers[client]}
 
 
 def applies(topic, language):
-    return (topic, language) in _ROWS
+    return (topic, language) in _rows()
 
 
 def normalize(outcome, language):

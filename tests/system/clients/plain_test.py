@@ -19,10 +19,15 @@ VARIES = None  # The plain clients disagree with each other.
 POST = {"method": "POST", "body": "gr\u00f6\u00dfe"}
 SECRETS = {"Authorization": "Bearer secret", "Cookie": "id=secret"}
 DIRECT = ["store.test"]
+OLD_FETCH = "Bugs of older `fetch`"
 
 
 def summary(outcome):
     return outcome.get("status", FAILS)
+
+
+def keeps_the_body(outcome):
+    return summary(outcome) == 200 and len({each["body"] for each in outcome["requests"]}) == 1
 
 
 class PlainTest(sites.SiteTest):
@@ -55,27 +60,29 @@ class PlainTest(sites.SiteTest):
         outcome["requests"] = [each for site in self.sites for each in site.calls[call]]
         return differences.normalize(outcome, driver.language)
 
-    def compare(self, expected, url, unless=(None, None), **request):
+    def compare(self, expected, url, unless=None, **request):
         """`expected` is the plain client's status, which shows that the fault has had its effect.
 
         `unless` has a row of the manual's table, and a test of the outcome for that row's clients.
         The URL `after` is requested first, so that the call finds an idle connection.
         """
-        def run(driver):
-            plain, own = (self.outcome(driver, url=url, plain=plain, **request)
-                          for plain in (True, False))
-            topic, is_documented = unless
-            if expected not in (VARIES, summary(plain)):
-                fault = f"the plain client should get {expected}, but got {plain}"
-            elif differences.applies(topic, driver.language):
-                fault = (own == plain or not is_documented(own)) and f"not as in '{topic}': {own}"
-            else:
-                fault = "; ".join(f"{key} is {own.get(key)!r:.900}, not {plain.get(key)!r:.900}"
-                                  for key in own | plain if own.get(key) != plain.get(key))
-            if fault:
-                self.mismatches.append(f"{driver.language}: {url} {request}: {fault}")
+        topic, is_documented = unless or (None, None)
 
-        for_each(self.drivers, run)
+        def mismatch(driver):
+            own = self.outcome(driver, url=url, plain=False, **request)
+            if differences.applies(topic, driver.language):
+                return "" if is_documented(own) else f"not as in the row '{topic}': {own}"
+            plain = self.outcome(driver, url=url, plain=True, **request)
+            if expected not in (VARIES, summary(plain)):
+                return f"the plain client should get {expected}, but got {plain}"
+            return "; ".join(f"{key} is {own.get(key)!r:.900}, not {plain.get(key)!r:.900}"
+                             for key in own | plain if own.get(key) != plain.get(key))
+
+        def record(driver):
+            if text := mismatch(driver):
+                self.mismatches.append(f"{driver.language}: {url} {request}: {text}")
+
+        for_each(self.drivers, record)
 
     def test_requests_and_responses(self):
         with self.comparing():
@@ -101,15 +108,17 @@ class PlainTest(sites.SiteTest):
     def test_redirects(self):
         self.serve(8080, "pair")
         self.serve(443, "secure", certificate=self.authority.issue("DNS:secure,DNS:store.test"))
-        targets = ("/next", "next?a=%2F#part", "//other/", "http://pair:8080/", "https://secure/",
+        targets = ("next?a=%2F#part", "//other/", "http://pair:8080/", "https://secure/",
                    "http://store.test/", "https://store.test/",
                    redirect("http://web/back", 307, "http://store.test"))
         with self.comparing():
-            for status, method in itertools.product((301, 302, 303, 307, 308), ("POST", "PUT")):
-                self.compare(200, redirect("/next", status), method=method, body="text",
-                             headers={"Content-Type": "text/plain", "Content-Disposition": "a"})
-            for target, status in itertools.product(targets, (302, 307)):
-                self.compare(200, redirect(target, status), **POST, headers=SECRETS)
+            headers = {**SECRETS, "Content-Type": "text/plain", "Content-Disposition": "inline"}
+            for target, status, method in itertools.chain(
+                    itertools.product(["/next"], (301, 302, 303, 307, 308), ("POST", "PUT")),
+                    itertools.product(targets, (302, 307), ["POST"])):
+                sends_body = status > 303 or (method == "PUT" and status != 303)
+                self.compare(200, redirect(target, status), method=method, body="text",
+                             headers=headers, unless=sends_body and (OLD_FETCH, keeps_the_body))
             self.compare(200, redirect("/next", 303), method="HEAD")
             self.compare(200, redirect("/next", 303), **POST, stream=True)
             self.compare(VARIES, redirect("/next", 307), **POST, stream=True)
@@ -124,10 +133,10 @@ class PlainTest(sites.SiteTest):
             for end in sites.PARTIAL:
                 self.compare(200, f"http://web/stall?within={end}", peek=True)
                 self.compare(VARIES, f"http://web/close?within={end}")
-            for kind in sites.ENCODED.keys() - {"truncated"}:
-                self.compare(VARIES, f"http://web/encoded?kind={kind}")
-            self.compare(VARIES, "http://web/encoded?kind=truncated",
-                         unless=("Truncated compression", lambda own: summary(own) == FAILS))
+            rows = {"truncated": ("Truncated compression", lambda own: summary(own) == FAILS),
+                    "raw": (OLD_FETCH, lambda own: own.get("body") == "text")}
+            for kind in sites.ENCODED:
+                self.compare(VARIES, f"http://web/encoded?kind={kind}", unless=rows.get(kind))
 
     def test_a_slow_server(self):
         self.serve(81, "pair").address = self.web.address
@@ -143,9 +152,9 @@ class PlainTest(sites.SiteTest):
         self.host.drop("tcp dport 81")
         with self.comparing():
             self.compare(200, "http://web/")
-            self.compare(FAILS, "http://pair:81/", timeout=1)
-            for query in "", "?within=chunks", "?within=close":
-                self.compare(FAILS, f"http://web/stall{query}", timeout=1)
+            for url in "pair:81", "web/stall", "web/stall?within=chunks", "web/stall?within=close":
+                self.compare(FAILS, f"http://{url}", timeout=1,
+                             unless=(OLD_FETCH, lambda own: own.get("error") == "TimeoutError"))
 
     def test_tls(self):
         named = self.authority.issue("DNS:secure")
@@ -157,7 +166,8 @@ class PlainTest(sites.SiteTest):
         with self.comparing():
             self.compare(200, "https://secure/", **POST, stream=True)
             self.compare(FAILS, "https://pair/", after="https://secure/")
-            self.compare(FAILS, "https://pair/", headers={"Host": "secure"})
+            self.compare(FAILS, "https://pair/", headers={"Host": "secure"},
+                         unless=(OLD_FETCH, lambda own: summary(own) == FAILS))
             self.compare(FAILS, "https://other:444/",
                          unless=("Certificate", lambda own: summary(own) == 200))
             self.compare(FAILS, "https://other:445/")
