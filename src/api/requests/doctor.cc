@@ -30,6 +30,7 @@ namespace muster::api {
 namespace {
 
 using Checkup = Inquiries::Checkup;
+using Peer = Inquiries::Peer;
 using standing::Rank;
 
 // In a larger cluster, it would cost too much to ask all members about their keys.
@@ -54,18 +55,18 @@ struct Patient {
 
   std::string NameOf(const HostId& id) const { return backend.NameOf(id, id.ToHexPrefix(8)); }
   // The names of the peers for which this holds.
-  std::vector<std::string> Names(const std::function<bool(const Inquiries::Peer&)>& holds) const {
+  std::vector<std::string> Names(const std::function<bool(const Peer&)>& holds) const {
     std::vector<std::string> names;
-    for (const Inquiries::Peer& peer : checkup.peers) {
+    for (const Peer& peer : checkup.peers) {
       if (holds(peer)) names.push_back(NameOf(peer.id));
     }
     return names;
   }
-  bool HasOtherIpVersion(const Inquiries::Peer& peer) const {
+  bool HasOtherIpVersion(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
     return member && member->attributes().address.is_v4() != status.address.is_v4();
   }
-  bool LacksIpVersionOf(const Inquiries::Peer& peer) const {
+  bool LacksIpVersionOf(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
     return HasOtherIpVersion(peer) &&
            std::ranges::none_of(checkup.own_addresses, [&member](const Address& own) {
@@ -75,7 +76,7 @@ struct Patient {
            });
   }
   // Such a member drops packets that do not come from the advertised address and port.
-  bool NeedsSameSource(const Inquiries::Peer& peer) const {
+  bool NeedsSameSource(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
     return member && (member->level() < wire::Level::kFourth ||
                       wire::VersionOf(member->attributes()) == "0.10.0");
@@ -86,12 +87,12 @@ struct Patient {
   }
   // Whether each test had the same result over UDP as over TCP.
   bool DoTransportsAgree() const {
-    return std::ranges::all_of(checkup.peers, [](const Inquiries::Peer& peer) {
+    return std::ranges::all_of(checkup.peers, [](const Peer& peer) {
       return peer.gets_udp == peer.gets_tcp && peer.reaches_udp == peer.reaches_tcp;
     });
   }
   // Its silence to the question of the checkup proves nothing.
-  bool IsOlder(const Inquiries::Peer& peer) const {
+  bool IsOlder(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
     return !member || member->level() < wire::Level::kThird;
   }
@@ -190,15 +191,15 @@ std::string DescribeOffsets(const std::vector<Duration>& offsets, const char* di
 }
 
 // False if a delayed response could explain the difference between the clocks.
-bool IsClockKnown(const Inquiries::Peer& peer) {
+bool IsClockKnown(const Peer& peer) {
   return peer.has_answered &&
          (peer.clock_lead >= -kClocksApart || peer.clock_lead + peer.clock_error < -kClocksApart);
 }
 
 // Fails if no member agrees with this host, or if most members differ from it in one direction.
 CheckAnswer CheckClock(const Patient& subject) {
-  const std::vector<Inquiries::Peer>& peers = subject.checkup.peers;
-  if (std::ranges::none_of(peers, &Inquiries::Peer::has_answered))
+  const std::vector<Peer>& peers = subject.checkup.peers;
+  if (std::ranges::none_of(peers, &Peer::has_answered))
     return Skipped("no other member reported its time");
   const auto tested = static_cast<size_t>(std::ranges::count_if(peers, IsClockKnown));
   if (tested == 0) return Skipped("the other members responded too slowly to compare the clocks");
@@ -208,7 +209,7 @@ CheckAnswer CheckClock(const Patient& subject) {
   for (const bool is_behind : {true, false}) {
     std::vector<Duration> offsets;
     std::vector<std::string> names;
-    for (const Inquiries::Peer& peer : peers) {
+    for (const Peer& peer : peers) {
       const Duration offset = is_behind ? peer.clock_lead : -peer.clock_lead;
       if (!IsClockKnown(peer) || offset <= kClocksApart) continue;
       offsets.push_back(offset);
@@ -235,26 +236,24 @@ CheckAnswer CheckClock(const Patient& subject) {
 
 // For peers that answer probes, but not the question. Where it does not pass, user events do not.
 CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool is_udp) {
-  const std::string finding = absl::StrCat(
-      found, "; ", List(subject.Names([](const Inquiries::Peer& p) { return !p.has_answered; })),
-      " responded to probes, but not to the connectivity test");
+  const std::string finding =
+      absl::StrCat(found, "; ", List(subject.Names([](const Peer& p) { return !p.has_answered; })),
+                   " responded to probes, but not to the connectivity test");
   if (!is_udp || subject.Find(Rank::kUnreachable) != nullptr) {
     return Skipped(finding + ", so it is unknown whether they can reach this agent");
   }
-  const auto foreign = subject.Names([&subject](const Inquiries::Peer& p) {
-    return !p.has_answered && subject.HasOtherIpVersion(p);
-  });
+  const auto foreign = subject.Names(
+      [&subject](const Peer& p) { return !p.has_answered && subject.HasOtherIpVersion(p); });
   if (!foreign.empty()) {
     return Wrong(
         absl::StrCat("user events cannot reach members that advertise the other IP version: ",
                      List(foreign)),
         "set --advertise so that all members use the same IP version");
   }
-  const auto current = subject.Names(
-      [&subject](const Inquiries::Peer& p) { return !p.has_answered && !subject.IsOlder(p); });
-  const auto older = subject.Names([&subject](const Inquiries::Peer& p) {
-    return !p.has_answered && subject.NeedsSameSource(p);
-  });
+  const auto current =
+      subject.Names([&subject](const Peer& p) { return !p.has_answered && !subject.IsOlder(p); });
+  const auto older = subject.Names(
+      [&subject](const Peer& p) { return !p.has_answered && subject.NeedsSameSource(p); });
   if (older.empty()) {
     return Wrong(
         finding + "; the cause may be overload, or a proxy or firewall that drops some packets",
@@ -273,15 +272,13 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
                "run 'muster doctor' again; if the problem persists, upgrade " + List(older));
 }
 
-std::string RemedyForPath(const Patient& subject, const char* transport,
-                          bool Inquiries::Peer::*gets) {
+std::string RemedyForPath(const Patient& subject, const char* transport, bool Peer::*gets) {
   std::set<uint16_t> ports = {subject.status.address.port()};
-  for (const Inquiries::Peer& peer : subject.checkup.peers) {
+  for (const Peer& peer : subject.checkup.peers) {
     const std::optional<core::MemberView> member = subject.backend.Find(peer.id);
     if (member && !(peer.*gets)) ports.insert(member->attributes().address.port());
   }
-  const auto silent =
-      subject.Names([](const Inquiries::Peer& p) { return !p.gets_udp && !p.gets_tcp; });
+  const auto silent = subject.Names([](const Peer& p) { return !p.gets_udp && !p.gets_tcp; });
   return absl::StrCat(
       silent.empty() ? "" : "check that the agent is running on " + List(silent) + "; ", "open ",
       subject.DoTransportsAgree() ? "UDP and TCP" : transport, " port ",
@@ -290,22 +287,19 @@ std::string RemedyForPath(const Patient& subject, const char* transport,
 }
 
 // `gets`: the peer answers us over this transport. `reaches`: we answer the peer.
-CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Inquiries::Peer::*gets,
-                      bool Inquiries::Peer::*reaches) {
+CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::*gets,
+                      bool Peer::*reaches) {
   const size_t asked = subject.checkup.peers.size();
   if (asked == 0) return Skipped("there is no other live member to test with");
-  const std::vector<std::string> deaf =
-      subject.Names([gets](const Inquiries::Peer& p) { return !(p.*gets); });
-  const std::vector<std::string> cut = subject.Names(
-      [reaches](const Inquiries::Peer& p) { return p.has_answered && !(p.*reaches); });
-  const size_t answered =
-      subject.Names([](const Inquiries::Peer& p) { return p.has_answered; }).size();
+  const std::vector<std::string> deaf = subject.Names([gets](const Peer& p) { return !(p.*gets); });
+  const std::vector<std::string> cut =
+      subject.Names([reaches](const Peer& p) { return p.has_answered && !(p.*reaches); });
+  const size_t answered = subject.Names([](const Peer& p) { return p.has_answered; }).size();
   if (deaf.empty() && cut.empty()) {
     const std::string found =
         absl::StrCat(Members(asked), " responded, and ", answered, " of them reached this agent");
     // Only a few members were asked.
-    if (gets == &Inquiries::Peer::gets_udp &&
-        (subject.status.notes & wire::kPartlyReachable) != 0) {
+    if (gets == &Peer::gets_udp && (subject.status.notes & wire::kPartlyReachable) != 0) {
       return Wrong(absl::StrCat(found, "; other members cannot reach it directly"),
                    "run 'muster reachability' on this host to list them");
     }
@@ -315,15 +309,14 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Inquir
                                 ", but no member reaches it"),
                    closed->remedy);
     }
-    return answered == asked ? Ok(found)
-                             : SilentPeers(subject, found, gets == &Inquiries::Peer::gets_udp);
+    return answered == asked ? Ok(found) : SilentPeers(subject, found, gets == &Peer::gets_udp);
   }
   std::vector<std::string> faults;
   if (!deaf.empty()) faults.push_back(absl::StrCat("no response from ", List(deaf)));
   if (!cut.empty()) faults.push_back(absl::StrCat(List(cut), " cannot reach this agent"));
   std::vector<std::string> remedies;
-  const auto foreign = subject.Names(
-      [&](const Inquiries::Peer& p) { return !(p.*gets) && subject.LacksIpVersionOf(p); });
+  const auto foreign =
+      subject.Names([&](const Peer& p) { return !(p.*gets) && subject.LacksIpVersionOf(p); });
   if (!foreign.empty()) {
     const char* const version = subject.status.address.is_v4() ? "IPv6" : "IPv4";
     faults.push_back(absl::StrCat("this host has no ", version,
@@ -341,8 +334,7 @@ CheckAnswer CheckAddress(const Patient& subject) {
   const Address& address = subject.status.address;
   const std::vector<Address>& own = subject.checkup.own_addresses;
   const bool is_own = std::ranges::count(own, address.WithPort(0)) > 0 || address.is_loopback();
-  const auto reached =
-      subject.Names([](const Inquiries::Peer& p) { return p.reaches_udp || p.reaches_tcp; });
+  const auto reached = subject.Names([](const Peer& p) { return p.reaches_udp || p.reaches_tcp; });
   const std::string text = address.ToString();
   if (!reached.empty()) {
     return Ok(absl::StrCat(Members(reached.size()), " reached this agent at ", text));
@@ -356,10 +348,8 @@ CheckAnswer CheckAddress(const Patient& subject) {
   for (const Rank rank : {Rank::kOwnAddress, Rank::kUnreachable}) {
     if (const standing::Finding* found = subject.Find(rank)) return Wrong(*found);
   }
-  const bool has_answer =
-      std::ranges::any_of(subject.checkup.peers, &Inquiries::Peer::has_answered);
-  const auto probed =
-      subject.Names([](const Inquiries::Peer& p) { return p.gets_udp || p.gets_tcp; });
+  const bool has_answer = std::ranges::any_of(subject.checkup.peers, &Peer::has_answered);
+  const auto probed = subject.Names([](const Peer& p) { return p.gets_udp || p.gets_tcp; });
   if (!has_answer && (!probed.empty() || !is_own)) {
     // Without a witness, an address behind a NAT looks like a wrong one.
     return Skipped(absl::StrCat("no member reported whether it can reach this agent at ", text,
@@ -586,10 +576,8 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
   const StatusView status = backend.status();
   const Patient subject{backend,     checkup,         status,
                         certificate, backend.Judge(), FindLostZones(backend, status)};
-  const CheckAnswer udp =
-      CheckPath(subject, "UDP", &Inquiries::Peer::gets_udp, &Inquiries::Peer::reaches_udp);
-  CheckAnswer tcp =
-      CheckPath(subject, "TCP", &Inquiries::Peer::gets_tcp, &Inquiries::Peer::reaches_tcp);
+  const CheckAnswer udp = CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp);
+  CheckAnswer tcp = CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp);
   // If the same links fail over both transports, that is one problem with one remedy.
   if (tcp.result == "wrong" && subject.DoTransportsAgree()) tcp.symptom = true;
   const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
