@@ -78,7 +78,7 @@ class HttpClientsTest(RackTest):
         until(lambda: culprit in host.log(), True)
 
         host.spawn(*host.command("run --service web:80 --check exec:true -- sleep 600"))
-        host.says("wait --for service=web", 0)
+        host.says("wait --for service=web==1", 0)
         host.says("status --all", 0, "n1")  # a long-lived request
         holder = self.enterContext(contextlib.closing(agents.Connection(host.socket)))
         holder.request("PUT", "/v1/services/db:5432?hold=1")
