@@ -39,6 +39,7 @@ class Echo(BaseHTTPRequestHandler):
 socket.getfqdn = str  # The server would wait for DNS, which this network lacks.
 server = ThreadingHTTPServer(("", 0), Echo)
 threading.Thread(target=server.serve_forever, daemon=True).start()
+time.sleep(0.001)  # gevent must yield between Thread.start() and a fork, also without Muster.
 """
 
 
