@@ -9,7 +9,7 @@ from typing import Iterator
 from . import _uwsgi
 from ._agent import STREAM_TIMEOUT, Agent, Backoff, as_muster_error, segment
 from ._lifetime import Resource
-from ._threads import threads_stall
+from ._threads import threads_stall, watch_greenlets
 from ._types import Json, MusterError
 
 BUSY_TIMEOUT = 5.0  # for how long a drain is retried
@@ -38,6 +38,10 @@ class Registration(Resource):
             agent.warn(f"{service} cannot register again after an agent restart, because uWSGI "
                        "runs no background threads; add --enable-threads, or use 'muster run'")
         self._run_in_background(self._keep_holding)
+        if not self._is_deferred:
+            watch_greenlets(lambda: self.closed, lambda: agent.warn(
+                f"{service} may lose its registration, because this process has run no greenlets "
+                "for a minute; if it is the master of 'gunicorn --preload', use 'muster run'"))
 
     @property
     def is_registered(self) -> bool:

@@ -9,6 +9,9 @@ from typing import Callable
 
 from . import _uwsgi
 
+STALL_CHECK_INTERVAL = 10.0
+STALL_CHECKS = 6
+
 
 def threads_are_green() -> bool:
     return not inspect.isbuiltin(_thread.start_new_thread)
@@ -35,3 +38,30 @@ def spawn(target: Callable[[], object]) -> None:
         _thread.start_new_thread(target, ())
     else:
         threading.Thread(target=target, name="muster", daemon=True).start()
+
+
+def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object]) -> None:
+    """Calls `on_stall` once, from a native thread, if gevent runs no greenlet for a minute."""
+    monkey = sys.modules.get("gevent.monkey")
+    if not monkey or not threads_are_green():
+        return
+    sleep = monkey.get_original("time", "sleep")
+    missed = 0  # This is a count, so that a suspended process causes no false alarm.
+
+    def tick() -> None:
+        nonlocal missed
+        while not is_done():
+            missed = 0
+            sys.modules["gevent"].sleep(STALL_CHECK_INTERVAL)
+
+    def check() -> None:
+        nonlocal missed
+        while missed < STALL_CHECKS:
+            sleep(STALL_CHECK_INTERVAL)
+            if is_done():
+                return
+            missed += 1
+        on_stall()
+
+    spawn(tick)
+    monkey.get_original("_thread", "start_new_thread")(check, ())

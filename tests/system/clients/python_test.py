@@ -249,6 +249,17 @@ class PythonTest(python_programs.ProgramTest):
             assert (events, warnings) == (["1", "2"], []), (events, warnings)
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_warns_if_a_registration_cannot_run(self):
+        self.execute("""
+            import gevent.monkey, muster_client._threads
+            muster_client._threads.STALL_CHECK_INTERVAL = 0.02
+            warnings = []
+            Muster(on_warning=warnings.append).register("web", 80)
+            time.sleep = gevent.monkey.get_original("time", "sleep")  # blocks all greenlets
+            until(lambda: warnings)
+            assert "web:80 may lose its registration" in warnings[0], warnings
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_gevent_child_of_a_blocked_parent_begins_with_a_gap(self):
         self.execute("""
             events, monotonic = [], time.monotonic
