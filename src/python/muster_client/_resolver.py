@@ -64,10 +64,14 @@ class Resolver(Resource):
             time.sleep(min(seconds, REFRESH_INTERVAL))
         if seconds > 0:
             self._ready.wait(seconds)
+        elif not self._last_good:
+            time.sleep(0)  # A caller that retries in a loop must not starve other greenlets.
 
     async def _wait_async(self) -> None:
         while self._time_to_wait() > 0:  # Polls, so that tasks can wait without a thread each.
             await asyncio.sleep(0.01)
+        if not self._last_good:
+            await asyncio.sleep(0)  # as in _wait()
 
     def _time_to_wait(self) -> float:
         if self.closed:

@@ -225,6 +225,33 @@ class PythonTest(python_programs.ProgramTest):
             until(lambda: count("the handler failed") == 2)
         """)
 
+    def test_python_call_without_a_list_lets_other_tasks_run(self):
+        setup = """
+            import muster_client._resolver
+            muster_client._resolver.FIRST_LIST_TIMEOUT = 0
+        """
+        self.execute(setup, """
+            async def main():
+                other = asyncio.create_task(asyncio.Queue().join())
+                with raises(ResolveError, ""):
+                    await AsyncMuster("/missing.sock").resolve("web").pick()
+                assert other.done()
+            asyncio.run(main())
+        """)
+        self.execute(setup, """
+            import gevent
+            resolver = Muster("/missing.sock").resolve("web")
+            other = gevent.spawn(int)
+            raises(ResolveError, "", resolver.pick)
+            assert other.ready()
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_cancels_despite_a_closed_socket(self):
+        self.execute("""
+            with raises(MusterError, "weight '999'"):
+                Muster().register("web", 80, weight=999)
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_gevent_repeats_no_work_after_a_fork(self):
         self.execute("""
             import gevent, subprocess, tempfile
