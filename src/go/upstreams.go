@@ -3,6 +3,7 @@ package muster
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -22,23 +23,34 @@ type upstream struct {
 	host     string
 	resolver *Resolver
 	pool     *http.Transport
-	lastUsed time.Time
 }
 
-// The Transports of a Client share an upstreamCache if they have the same upstreamKey.
+func (u *upstream) stop() {
+	go u.resolver.Close() // It waits for OnWarning, which may use the Transport.
+	u.pool.CloseIdleConnections()
+}
+
+// The Transports of a Client share an upstream if they have the same upstreamKey.
 type upstreamKey struct {
+	host      string
 	tags      string
 	tlsConfig *tls.Config
 }
 
-// An upstreamCache keeps the most recently used upstreams.
+type upstreamLease struct {
+	*upstream
+	release  func()
+	lastUsed time.Time
+}
+
+// An upstreamCache keeps the upstreams that one Transport has used most recently.
 type upstreamCache struct {
 	client    *Client
 	tags      []string
 	tlsConfig *tls.Config
 
 	mu     sync.Mutex
-	byHost map[string]*upstream // nil after stop
+	byHost map[string]*upstreamLease // nil after stop
 }
 
 func (c *upstreamCache) get(target *url.URL, service string) (*upstream, error) {
@@ -52,12 +64,16 @@ func (c *upstreamCache) get(target *url.URL, service string) (*upstream, error) 
 		if len(c.byHost) == maxUpstreams {
 			c.evictOldest()
 		}
-		u = &upstream{host: target.Host, pool: c.newPool(target.Hostname()),
-			resolver: c.client.Resolve(service, &ResolveOptions{Tags: c.tags})}
+		u = &upstreamLease{}
+		key := upstreamKey{target.Host, fmt.Sprintf("%q", c.tags), c.tlsConfig}
+		u.upstream, u.release = c.client.upstreams.acquire(key, func() *upstream {
+			return &upstream{host: target.Host, pool: c.newPool(target.Hostname()),
+				resolver: c.client.Resolve(service, &ResolveOptions{Tags: c.tags})}
+		})
 		c.byHost[u.host] = u
 	}
 	u.lastUsed = time.Now()
-	return u, nil
+	return u.upstream, nil
 }
 
 func (c *upstreamCache) newPool(name string) *http.Transport {
@@ -78,7 +94,7 @@ func (c *upstreamCache) newPool(name string) *http.Transport {
 }
 
 func (c *upstreamCache) evictOldest() {
-	var oldest *upstream
+	var oldest *upstreamLease
 	for _, u := range c.byHost {
 		if oldest == nil || u.lastUsed.Before(oldest.lastUsed) {
 			oldest = u
@@ -87,9 +103,8 @@ func (c *upstreamCache) evictOldest() {
 	c.remove(oldest)
 }
 
-func (c *upstreamCache) remove(u *upstream) {
-	go u.resolver.Close() // It waits for OnWarning, which may use this cache.
-	u.pool.CloseIdleConnections()
+func (c *upstreamCache) remove(u *upstreamLease) {
+	u.release()
 	delete(c.byHost, u.host)
 }
 

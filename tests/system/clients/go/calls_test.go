@@ -68,6 +68,20 @@ func TestHandlesShareAQueryAndCloseIndependently(t *testing.T) {
 	equal(t, lists.Load(), 1)
 }
 
+func TestEachTransportKeepsItsOwnRecentServices(t *testing.T) {
+	client, lists := listing(t)
+	quiet, busy := client.HTTPClient(), client.HTTPClient()
+	defer quiet.Transport.(*muster.Transport).Close()
+	defer busy.Transport.(*muster.Transport).Close()
+	quiet.Get("http://web/")
+	for i := 0; i < 150; i++ {
+		busy.Get(fmt.Sprint("http://tenant-", i))
+	}
+	_, err := quiet.Get("http://web/")
+	equal(t, errors.Is(err, muster.ErrNoInstances), true)
+	equal(t, lists.Load(), 151)
+}
+
 func TestChoiceFollowsWeightsAndExaminesOneOf600(t *testing.T) {
 	instances := make([]muster.Instance, 600)
 	for i := range instances {
