@@ -42,6 +42,13 @@ function redirectTo(location) {
     .end(url);
 }
 
+test('a redirect may contain unescaped UTF-8 or Latin-1', async () => {
+  for (const encoding of ['utf8', 'latin1']) {
+    redirectTo(Buffer.from('/café', encoding).toString('latin1'));
+    assert.equal(await read('http://web/'), '/caf%C3%A9', encoding);
+  }
+});
+
 test('each content encoding is decoded, and a truncated one is an error', async () => {
   const respond = (encoding, body) => {
     handler = (_, response) => response.setHeader('content-encoding', encoding).end(body);
