@@ -250,7 +250,7 @@ void Registration::Miss(const Failure& failure, bool is_refusal) {
   }
   const bool is_away =
       failure.exit == ExitCode::kUnreachable || failure.exit == ExitCode::kTimedOut;
-  if (is_away || has_warned_) can_refuse_ = false;
+  if (is_away) can_refuse_ = false;
   Retry();
   hooks_.tried(failure);
 }
