@@ -72,13 +72,14 @@ void LongPlaces::Release(const Peer& peer) {
   if (--slots.all == 0) clients_.erase(client);
 }
 
-// The last quarter of the reserve is for held services. It has more slots than a host has services.
+// Half of the reserve is only for held services. With 1,024 or more file descriptors, that is
+// enough for all services of a host.
 size_t LongPlaces::ReserveFor(const Peer& peer, const Request& request) const {
   const bool holds_service = request.method == "PUT";  // see IsLong
   if (holds_service) return limits_->long_reserve;
   const auto client = clients_.find({peer.source, peer.process});
   if (client != clients_.end() && client->second.all >= limits_->reserve_client_max) return 0;
-  return (3 - TiersAbove(peer.caller)) * (limits_->long_reserve / 4);
+  return (3 - TiersAbove(peer.caller)) * (limits_->long_reserve / 6);
 }
 
 std::string LongPlaces::DescribeTopClients() const {
@@ -97,7 +98,7 @@ std::string LongPlaces::DescribeTopClients() const {
 }
 
 Reply LongPlaces::Refuse(Caller caller, TimePoint now) {
-  std::string message = absl::StrCat(taken(),
+  std::string message = absl::StrCat(regular_,
                                      " long-lived requests (event streams, blocking reads and held "
                                      "services) are already open; the limit is ",
                                      MaxFor(caller));

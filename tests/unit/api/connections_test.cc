@@ -136,7 +136,7 @@ TEST_F(ConnectionsTest, TheLastLongPlacesAreForTheOperator) {
 }
 
 TEST_F(ConnectionsTest, AClientThatLeaksConnectionsCannotUseTheReserve) {
-  limits_.long_reserve = 4;
+  limits_.long_reserve = 6;
   limits_.reserve_client_max = 2;
   const auto gets_slot = [this](const Peer& peer, const char* target = "/v1/events") {
     return Ask(Add(peer), target)->stage == Stage::kLong;
@@ -151,12 +151,12 @@ TEST_F(ConnectionsTest, AClientThatLeaksConnectionsCannotUseTheReserve) {
   EXPECT_FALSE(gets_slot({Caller::kOtherUser, Address(), 3}));
   EXPECT_TRUE(gets_slot(Owner(4)));
   EXPECT_FALSE(gets_slot(Owner(5)));
-  EXPECT_TRUE(gets_slot(leaking, "/v1/services/web:80?hold"));
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(gets_slot(leaking, "/v1/services/web:80?hold"));
   EXPECT_FALSE(gets_slot(leaking, "/v1/services/web:81?hold"));
-  EXPECT_EQ(places_.DescribeTopClients(), "processes outside the agent's container hold 13");
+  EXPECT_EQ(places_.DescribeTopClients(), "processes outside the agent's container hold 15");
 
   connections_.Remove(remote);
-  EXPECT_EQ(places_.taken(), 15u);
+  EXPECT_EQ(places_.taken(), 17u);
   EXPECT_FALSE(gets_slot(leaking)) << "the slot has returned to the reserve";
   EXPECT_TRUE(gets_slot(Source(2), "/v1/services/web:81?hold"));
 }
@@ -236,8 +236,8 @@ TEST(LongRequests, AreThoseWhoseClientDecidesTheirEnd) {
 TEST(DescriptorBudget, TheAgentKeepsItsShareOfAnyLimit) {
   for (size_t descriptors = 128; descriptors <= kDescriptorsWanted; descriptors += 64) {
     const Limits fit = FitToDescriptors({}, descriptors, 3);
-    const size_t used = fit.long_max + fit.long_reserve +
-                        3 * (fit.requests_max + fit.operator_requests + fit.spare_connections);
+    const size_t used =
+        fit.long_max + 3 * (fit.requests_max + fit.operator_requests + fit.spare_connections);
     EXPECT_LE(used + std::min<size_t>(512, descriptors / 2), descriptors) << descriptors;
     EXPECT_GT(fit.source_requests_max * fit.operator_requests * fit.long_max, 0u) << descriptors;
     EXPECT_EQ(fit.scarce_descriptors, fit.long_max < Limits().long_max ? descriptors : 0);
@@ -245,6 +245,9 @@ TEST(DescriptorBudget, TheAgentKeepsItsShareOfAnyLimit) {
   EXPECT_EQ(FitToDescriptors({}, kDescriptorsWanted, 3).spare_connections, 1024u);
   EXPECT_EQ(FitToDescriptors({}, 4096, 3).long_max, 1200u);
   EXPECT_EQ(FitToDescriptors({}, 1024, 2).long_max, 326u);
+  EXPECT_EQ(FitToDescriptors({}, 1024, 2).requests_max, 30u);
+  EXPECT_EQ(FitToDescriptors({}, 1024, 2).long_reserve, 128u);
+  EXPECT_EQ(FitToDescriptors({}, kDescriptorsWanted, 3).long_reserve, 400u);
 }
 
 }  // namespace
