@@ -44,7 +44,7 @@ function redirectTo(location) {
 
 test('a redirect may contain unescaped UTF-8 or Latin-1', async () => {
   for (const encoding of ['utf8', 'latin1']) {
-    redirectTo(Buffer.from('/café', encoding).toString('latin1'));
+    redirectTo(Buffer.from('/caf\u00e9', encoding).toString('latin1'));
     assert.equal(await read('http://web/'), '/caf%C3%A9', encoding);
   }
 });
