@@ -26,7 +26,29 @@ std::string LengthText(int64_t length_us) {
   return absl::StrCat((length.millis() + 500) / 1000, "s");
 }
 
-// Returns a text such as "v=1 to v=2, added canary".
+// Builds a planned incident whose description is `phrase`, the duration, and then `ending`.
+Incident DeploymentOf(const Deployments::Instance& before, const Deployments::Instance& after,
+                      int64_t begin_us, int64_t end_us, const std::string& phrase,
+                      const std::string& ending = "") {
+  Incident incident;
+  incident.begin_us = begin_us;
+  incident.end_us = end_us;
+  incident.end = Incident::End::kKnown;
+  incident.is_planned = true;
+  incident.members = {before.label};
+  incident.what = phrase + " " + LengthText(end_us - begin_us) + ending;
+  incident.why = JoinReasons(before.drain_reason, DescribeTagChanges(before.tags, after.tags));
+  return incident;
+}
+
+// Returns NAME:PORT, for reporting that an instance on another port came up. The history cannot
+// prove that it replaced the stopped instance, so the report states only the order of events.
+std::string NameAndPortOf(const Deployments::Instance& instance) {
+  return instance.label.substr(0, instance.label.find(' '));
+}
+
+}  // namespace
+
 std::string DescribeTagChanges(const StringMap& before, const StringMap& after) {
   const auto text = [](const auto& tag) {
     return tag.second.empty() ? tag.first : tag.first + "=" + tag.second;
@@ -46,28 +68,9 @@ std::string DescribeTagChanges(const StringMap& before, const StringMap& after) 
   return absl::StrJoin(changes, ", ");
 }
 
-// Builds a planned incident whose description is `phrase`, the duration, and then `ending`.
-Incident DeploymentOf(const Deployments::Instance& before, const Deployments::Instance& after,
-                      int64_t begin_us, int64_t end_us, const std::string& phrase,
-                      const std::string& ending = "") {
-  Incident incident;
-  incident.begin_us = begin_us;
-  incident.end_us = end_us;
-  incident.end = Incident::End::kKnown;
-  incident.is_planned = true;
-  incident.members = {before.label};
-  incident.what = phrase + " " + LengthText(end_us - begin_us) + ending;
-  incident.why = DescribeTagChanges(before.tags, after.tags);
-  return incident;
+std::string JoinReasons(const std::string& first, const std::string& second) {
+  return absl::StrCat(first, first.empty() || second.empty() ? "" : "; ", second);
 }
-
-// Returns NAME:PORT, for reporting that an instance on another port came up. The history cannot
-// prove that it replaced the stopped instance, so the report states only the order of events.
-std::string NameAndPortOf(const Deployments::Instance& instance) {
-  return instance.label.substr(0, instance.label.find(' '));
-}
-
-}  // namespace
 
 std::optional<Incident> Deployments::NoteStop(Stop stop) {
   const Instance& old = stop.instance;

@@ -11,6 +11,11 @@
 
 namespace muster::api {
 
+// Returns a text such as "v=1 to v=2, added canary".
+std::string DescribeTagChanges(const StringMap& before, const StringMap& after);
+// Joins two explanations, either of which can be empty.
+std::string JoinReasons(const std::string& first, const std::string& second);
+
 // Pairs the planned stop of an instance with its return, or with its successor on another port, so
 // that a deployment becomes one incident.
 class Deployments {
@@ -21,6 +26,7 @@ class Deployments {
     std::string label;    // such as "web:8080 on n1"
     StringMap tags;
     int64_t since_us = 0;  // when it came up, or when it began to drain or stop
+    std::string drain_reason = {};
   };
   struct Stop {
     Instance instance;

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/api/incidents/deployments.h"
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
@@ -40,8 +41,9 @@ void AddOnce(const std::string& text, std::vector<std::string>* list) {
 
 // `event` is one that Finder::TakeService() has renamed.
 Deployments::Instance InstanceOf(const EventAnswer& event, const std::string& service,
-                                 const StringMap& tags, int64_t since_us) {
-  return {event.member->id, service, event.member->name, tags, since_us};
+                                 const StringMap& tags, int64_t since_us,
+                                 const std::string& drain_reason = "") {
+  return {event.member->id, service, event.member->name, tags, since_us, drain_reason};
 }
 
 class Finder {
@@ -87,6 +89,8 @@ class Finder {
   void RecoverInstance(const EventAnswer& event, const std::string& service);
   void StopInstance(const EventAnswer& event, const std::string& service, bool is_news);
   void FailInstance(const EventAnswer& event, const std::string& service);
+  // Adds the tags that have changed since the instance was stopped to its failure.
+  void NameFailedRelease(const EventAnswer& event, const StringMap& before);
   // The instance is not broken. `has_ended`: it has recovered or has been stopped.
   void EndInstanceFailure(const EventAnswer& event, bool has_ended);
   void AddStops(const std::vector<Deployments::Stop>& stops);
@@ -380,8 +384,10 @@ void Finder::TakeService(EventAnswer event) {
     if (!std::exchange(drain.is_draining, true)) drain.tags = event.service->tags;
     drain.reason = reason;
   } else if (phase == model::Phase::kBroken) {
-    AddStops(deployments_.TakeStop(event.member->id));
+    const std::vector<Deployments::Stop> stops = deployments_.TakeStop(event.member->id);
+    AddStops(stops);
     FailInstance(event, service);
+    if (!stops.empty()) NameFailedRelease(event, stops[0].instance.tags);
   } else if (event.type == model::kInstanceChanged || phase == model::Phase::kStarting) {
     EndInstanceFailure(event, kind == model::ReasonKind::kRemoved);
     // This ends a drain, which may be part of a deployment.
@@ -406,7 +412,8 @@ void Finder::RecoverInstance(const EventAnswer& event, const std::string& servic
   const bool was_failing = trouble != troubles_.end() && trouble->second.failure;
   std::optional<Deployments::Instance> drained;
   if (trouble != troubles_.end() && trouble->second.is_draining) {
-    drained = InstanceOf(event, service, trouble->second.tags, trouble->second.begin_us);
+    drained = InstanceOf(event, service, trouble->second.tags, trouble->second.begin_us,
+                         trouble->second.reason);
   }
   EndInstanceFailure(event, true);
   const Deployments::Instance instance = InstanceOf(event, service, event.service->tags, now_us_);
@@ -421,7 +428,8 @@ void Finder::StopInstance(const EventAnswer& event, const std::string& service, 
   const auto trouble = troubles_.find(event.member->id);
   const bool has_drained = trouble != troubles_.end() && trouble->second.is_draining;
   const Deployments::Instance instance =
-      has_drained ? InstanceOf(event, service, trouble->second.tags, trouble->second.begin_us)
+      has_drained ? InstanceOf(event, service, trouble->second.tags, trouble->second.begin_us,
+                               trouble->second.reason)
                   : InstanceOf(event, service, event.service->tags, now_us_);
   EndInstanceFailure(event, true);
   EndTrouble(event);
@@ -436,8 +444,9 @@ void Finder::AddStops(const std::vector<Deployments::Stop>& stops) {
   for (const Deployments::Stop& stop : stops) {
     now_us_ = stop.at_us;
     const std::string& service = subjects_.at(stop.instance.label).second;
+    const std::string why = JoinReasons(stop.instance.drain_reason, stop.reason);
     Incident& incident =
-        found_[Find("stopped " + service + " " + stop.reason, now_us_, "stopped", stop.reason)];
+        found_[Find(absl::StrCat("stopped ", service, " ", why), now_us_, "stopped", why)];
     incident.is_planned = true;
     AddOnce(stop.instance.label, &incident.members);
   }
@@ -489,6 +498,13 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
   if (reasons.size() < kReasonsMax && reasons.insert(why).second && reasons.size() > 1) {
     incident.why += "; " + why;
   }
+}
+
+void Finder::NameFailedRelease(const EventAnswer& event, const StringMap& before) {
+  const std::string changes = DescribeTagChanges(before, event.service->tags);
+  std::string& why = found_[*TroubleOf(*event.member).failure].why;
+  if (why.find(changes) != std::string::npos) return;  // none, or those of another instance
+  why = JoinReasons(why, "after a deployment: " + changes);
 }
 
 void Finder::EndInstanceFailure(const EventAnswer& event, bool has_ended) {

@@ -130,10 +130,23 @@ TEST_F(DeploymentIncidents, InstancesThatStartedTogetherDoNotReplaceEachOther) {
 TEST_F(DeploymentIncidents, ABrokenReleaseIsAStopAndAFailure) {
   Stop(10, 80, "1");
   ServiceAt(12, "down", "down", "n1", "the application failed with exit code 1");
+  events_.back().service->tags = {{"v", "2"}};
   Change(30, 80, "1", "up", "down");
   EXPECT_EQ(Found(),
             "11: web:80 on n1 stopped (the application stopped with exit code 0)\n"
-            "12+18: web:80 on n1 went down (the application failed with exit code 1)\n");
+            "12+18: web:80 on n1 went down (the application failed with exit code 1; "
+            "after a deployment: v=1 to v=2)\n");
+}
+
+TEST_F(DeploymentIncidents, AStopDuringMaintenanceKeepsTheOperatorsReason) {
+  Stop(10, 80, "1");
+  events_[0].reason = "maintenance: new disk";
+  EXPECT_EQ(Found(),
+            "11: web:80 on n1 stopped (maintenance: new disk; "
+            "the application stopped with exit code 0)\n");
+  Change(15, 80, "2", "draining", "down");
+  Change(20, 80, "2", "up", "draining");
+  EXPECT_EQ(Found(), "10+10: web:80 on n1 restarted in 10s (maintenance: new disk; v=1 to v=2)\n");
 }
 
 TEST_F(Incidents, ServicesThatFailTogetherHaveAnIncidentEach) {
