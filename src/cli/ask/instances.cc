@@ -6,6 +6,7 @@
 #include "src/cli/common/service_names.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/model/phase.h"
+#include "src/model/service_reasons.h"
 
 namespace muster::cli {
 
@@ -30,6 +31,12 @@ std::string CrashesOf(const api::ServiceAnswer& instance) {
 std::string StateOf(const api::ServiceAnswer& instance) {
   return instance.phase.value_or(instance.status) + (instance.reason.empty() ? "" : ": ") +
          instance.reason;
+}
+
+std::string HintAtNewRelease(const api::ServiceAnswer& instance) {
+  if (model::KindOfReason(instance.reason) != model::ReasonKind::kStoppedApplication) return "";
+  return "if it was started again, see the log of 'muster run', which registers it only after it "
+         "passes its health check or misses its start period";
 }
 
 bool NeedsAttention(const api::ServiceAnswer& instance) {

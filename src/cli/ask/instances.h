@@ -23,6 +23,9 @@ bool HasFailed(const api::ServiceAnswer& instance);
 std::string CrashesOf(const api::ServiceAnswer& instance);
 // Its phase or status, and the reason: "broken: HTTP status 503".
 std::string StateOf(const api::ServiceAnswer& instance);
+// For an application that was stopped, explains why a new release may not be listed yet. Otherwise,
+// returns an empty string.
+std::string HintAtNewRelease(const api::ServiceAnswer& instance);
 // Whether it has failed, or has gone down recently.
 bool NeedsAttention(const api::ServiceAnswer& instance);
 // Such as "web:8080 is up, but recently crashed 4 times".

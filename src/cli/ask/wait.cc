@@ -249,6 +249,9 @@ Failure ExplainMissingInstances(Context& context, const Condition& condition,
   if (missing.size() > kShown) {
     failure.fact += "; and " + std::to_string(missing.size() - kShown) + " more";
   }
+  if (const std::string hint = HintAtNewRelease(missing[0]); !hint.empty()) {
+    failure.fact += "; " + hint;
+  }
   failure.remedy = (HasFailed(missing[0]) ? "" : "use a longer --timeout, or run: ") +
                    ("muster why " + NameAndPort(missing[0]));
   return failure;

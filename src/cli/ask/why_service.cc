@@ -115,6 +115,7 @@ std::string RenderGroup(const InstanceGroup& group, int64_t now_us, const Output
   }
   if (first.note) table.AddField("Note", *first.note);
   if (first.failure) AddFailureRows(group, now_us, &table);
+  if (const std::string hint = HintAtNewRelease(first); !hint.empty()) table.AddField("Try", hint);
   if (first.phase == "lost") table.AddField("Try", "muster why " + first.member.name);
   return "\n" + table.Render(output);
 }
@@ -146,7 +147,8 @@ void PrintRecentIncidents(Context& context, const std::string& service) {
   const char* title = "History";
   for (const api::IncidentAnswer& each : std::span(own).last(std::min(own.size(), kShown))) {
     table.AddField(std::exchange(title, ""),
-                   TimeAndAge(each.began, context.clock.UnixMicros()) + ": " + each.summary,
+                   TimeAndAge(each.began, context.clock.UnixMicros()) + ": " + each.summary +
+                       (each.ongoing ? " (ongoing)" : ""),
                    each.failure ? Paint::kBad : Paint::kNone);
   }
   context.output.Data("\n" + table.Render(context.output));

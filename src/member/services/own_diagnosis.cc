@@ -201,6 +201,11 @@ std::vector<model::Finding> OwnServices::Examine() const {
     failure.cause = cause.fact;
     failure.advice = cause.remedy;
   }
+  if (is_present && maintenance_.Covers(key)) {
+    failure.cause.insert(0,
+                         failure.cause.empty() ? "it is in maintenance" : "it is in maintenance; ");
+    if (own.life.phase(DowntimeOf(key)) == model::Phase::kStopped) failure.advice.clear();
+  }
   for (std::string* text : {&report.check, &failure.cause, &failure.advice}) {
     *text = model::Truncate(*text, CheckFailure::kTextBytesMax);
   }

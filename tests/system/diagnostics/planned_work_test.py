@@ -40,10 +40,10 @@ class PlannedWorkTest(RackTest):
         for host in self.observer, self.host:
             assert PROBLEM.findall(host.ask_text("GET", "/metrics")) == []
 
-    def expect_one_line(self, name, deployment):
+    def expect_one_line(self, name, deployment, reason=""):
         self.observer.says(f"history {name}", 0, "v=1 to v=2")
         line, = [line for line in history(self.observer, name) if f"{name}:" in line]
-        self.assertRegex(line, rf" planned \S+ - {deployment} in \S+: v=1 to v=2$")
+        self.assertRegex(line, rf" planned \S+ - {deployment} in \S+: {reason}v=1 to v=2$")
 
     def configure_shop(self, version):
         checked.configure(self.host, service("shop", 8080, "http:/", start_period="1h"),
@@ -68,6 +68,8 @@ class PlannedWorkTest(RackTest):
             if version == 1:
                 stop(cart)
                 self.expect("cart", "down", "stopped")
+                for command in "why cart", "wait --for service=cart==1 --timeout 1s":
+                    until(lambda: "if it was started again" in observer.muster(command))
         self.expect_one_line("cart", "cart:8081 on n2 restarted")
 
         # A deployment with maintenance.
@@ -76,12 +78,14 @@ class PlannedWorkTest(RackTest):
         self.expect("shop", "draining")
         stop(shop)
         self.wait_for_refused_check()
+        assert "start the service" not in observer.says("why shop", 0, "it is in maintenance")
         self.configure_shop("2")
         host.succeeds("reload")
         shop = checked.serve(host, 8080)
         host.succeeds("maintenance shop --end")
         self.expect("shop", "up", "v=2")
-        self.expect_one_line("shop", "shop:8080 on n2 (restarted|was updated)")
+        self.expect_one_line("shop", "shop:8080 on n2 (restarted|was updated)",
+                             "maintenance: deploy; ")
 
         # An upgrade of the agents.
         save(hosts)
