@@ -64,7 +64,7 @@ void OutliveLockWatcher(const std::string& data_directory, store::Descriptor loc
   // shell does the waiting: an exec releases the program file before it closes the lock.
   if (const std::optional<pid_t> watcher = member::LockWatcherInScript(data_directory)) {
     constexpr char kWait[] =
-        "n=0; while [ -d /proc/$1 ] && [ $((n += 1)) -le 100 ]; do sleep 0.01; done; "
+        "exec 2>&-; n=0; while [ -d /proc/$1 ] && [ $((n += 1)) -le 100 ]; do sleep 0.01; done; "
         "sleep 0.1; exit 0";
     for (const int stop_signal : {SIGTERM, SIGINT, SIGHUP}) std::signal(stop_signal, SIG_IGN);
     const std::array<char*, 1> no_variables = {};  // they can hold secrets
