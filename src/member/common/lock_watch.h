@@ -13,8 +13,10 @@ namespace muster::member {
 // Such a command watches the lock of the data directory instead, and the agent exits after it.
 class LockWatch {
  public:
-  // Announces this process as a watcher, until the object is destroyed or the process exits.
+  // Announces this process as a watcher until it exits. If the announcement ended with this object,
+  // the container could stop before the process has set its exit code.
   explicit LockWatch(const std::string& data_directory);
+  ~LockWatch() { file_.Take(); }
 
   // False if the lock file is not accessible, or no agent held the lock.
   bool is_active() const { return is_active_; }
@@ -25,7 +27,7 @@ class LockWatch {
   bool is_active_ = false;
 };
 
-// Whether a LockWatch exists for this data directory, in any process.
+// Whether any running process has created a LockWatch for this data directory.
 bool HasLockWatcher(const std::string& data_directory);
 // The process of a watcher that has a parent in the container, such as `sh -c` or `timeout`.
 std::optional<pid_t> LockWatcherInScript(const std::string& data_directory);
