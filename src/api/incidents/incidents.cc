@@ -77,6 +77,7 @@ class Finder {
     std::string kind;
     int64_t last_us = 0;
     std::set<std::string> reasons = {};  // of its outages
+    bool names_release = false;
   };
 
   // Begins now, unless the member is in trouble already.
@@ -502,9 +503,9 @@ void Finder::FailInstance(const EventAnswer& event, const std::string& service) 
 
 void Finder::NameFailedRelease(const EventAnswer& event, const StringMap& before) {
   const std::string changes = DescribeTagChanges(before, event.service->tags);
-  std::string& why = found_[*TroubleOf(*event.member).failure].why;
-  if (why.find(changes) != std::string::npos) return;  // none, or those of another instance
-  why = JoinReasons(why, "after a deployment: " + changes);
+  const size_t index = *TroubleOf(*event.member).failure;
+  if (changes.empty() || std::exchange(groups_[index].names_release, true)) return;
+  found_[index].why = JoinReasons(found_[index].why, "after a deployment: " + changes);
 }
 
 void Finder::EndInstanceFailure(const EventAnswer& event, bool has_ended) {
