@@ -7,6 +7,8 @@ import subprocess
 from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+# The newest versions of conda-forge, which has no HAProxy.
+SERVER_VERSIONS = {"consul": "1.7.3", "nginx": "1.31.1", "prometheus": "2.34.0", "traefik": "3.7.1"}
 
 
 def install(name: str, version: str, *others: str) -> str:

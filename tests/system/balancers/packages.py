@@ -6,8 +6,6 @@ import sys
 from tests.harness import conda
 from tests.harness import unpacked
 
-# The newest versions of conda-forge, which has no HAProxy. Debian has no Traefik.
-CONDA_VERSIONS = {"nginx": "1.31.1", "prometheus": "2.34.0", "traefik": "3.7.1"}
 # With these arguments, conda-forge's programs use the same files as Debian's.
 CONDA_COMMANDS = {
     "nginx": "sbin/nginx -p /",
@@ -19,8 +17,8 @@ CONDA_COMMANDS = {
 
 def variables(prefer_conda=False):
     roots = [unpacked.variables()["UNPACKED"], unpacked.unpack("muster-prometheus", ["prometheus"])]
-    names = CONDA_VERSIONS if prefer_conda else ["nginx", "traefik"]
-    prefixes = {f"CONDA_{name}": conda.install(name, CONDA_VERSIONS[name]) for name in names}
+    names = CONDA_COMMANDS if prefer_conda else ["nginx", "traefik"]  # Debian has no Traefik
+    prefixes = {f"CONDA_{name}": conda.install(name, conda.SERVER_VERSIONS[name]) for name in names}
     if prefer_conda and not all(prefixes.values()):
         sys.exit("--conda needs micromamba on the PATH")
     return {"UNPACKED": ":".join(roots), "PREFER_CONDA": "1" if prefer_conda else "", **prefixes}

@@ -1,10 +1,9 @@
 """Downloads the servers that tools/setup does not install, while the machine's network is there."""
 
 import re
-import subprocess
 
+from tests.harness import npm
 from tests.harness import unpacked
-from tests.harness.conda import CACHE
 
 PM2_VERSION = "7.0.4"
 
@@ -18,12 +17,7 @@ def unpack_php_fpm():
 
 
 def install_pm2():
-    prefix = CACHE / f"muster-pm2-{PM2_VERSION}"
-    if not (prefix / "complete").exists():
-        subprocess.run(["npm", "install", "--silent", "--ignore-scripts", "--prefix", prefix,
-                        f"pm2@{PM2_VERSION}"], check=True)
-        (prefix / "complete").touch()
-    return str(prefix / "node_modules/.bin/pm2-runtime")
+    return f"{npm.install('pm2', PM2_VERSION)}/.bin/pm2-runtime"
 
 
 def variables(options):
