@@ -21,6 +21,14 @@ void Health::Watch(const Address& host) {
   if (is_closed_ || where == where_) return;
   StopCheck();
   where_ = where;
+  if (plan_->has_default_check && !runtime::IsLocalIp(where) &&
+      !std::exchange(has_noted_proxy_, true)) {
+    output_->Talk("note: the default health check only connects to " + where.ToString() +
+                  ", which is not a local address\n"
+                  "  a proxy, such as Docker's for a published port, may accept the connection "
+                  "while the program is not listening\n"
+                  "  try: add --check http:/PATH, or --check tcp if there is no proxy");
+  }
   looked_ms_ = uv_now(loop_);
   check_ = new runtime::ServiceCheck(loop_, plan_->check, where, plan_->every,
                                      [this](const runtime::CheckResult& result) { Take(result); });

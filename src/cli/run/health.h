@@ -61,6 +61,7 @@ class Health {
   runtime::ServiceCheck* check_ = nullptr;  // owned; deleted when it is closed
   bool has_answered_ = false;
   bool has_warned_ = false;
+  bool has_noted_proxy_ = false;
   bool is_overdue_ = false;
   bool awaits_listener_ = false;  // the warning said that there is none
   bool is_well_ = false;

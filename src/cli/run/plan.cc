@@ -134,7 +134,8 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   runtime::CheckOptions check_options = std::exchange(plan.attributes.check_options, {});
   plan.start_period = std::exchange(plan.attributes.start_period, plan.start_period);
   check_options.ca = member::FromUserFolder(check_options.ca);
-  plan.check_text = options.check.empty() ? "tcp" : options.check;
+  plan.has_default_check = options.check.empty();
+  plan.check_text = plan.has_default_check ? "tcp" : options.check;
   absl::StatusOr<runtime::CheckTarget> check =
       runtime::ParseCheck(plan.check_text, check_options, runtime::CheckSource::kCommandLine);
   if (const absl::Status valid = check.ok() ? runtime::CheckCaFile(*check) : check.status();

@@ -40,6 +40,7 @@ struct Plan {
   model::ServiceAttributes attributes;  // the others that the agent gets, such as the weight
   api::StringMap tags;
   std::string check_text;  // as the user wrote it
+  bool has_default_check = false;
   runtime::CheckTarget check;
   Duration every;
   Duration start_period = model::ServiceAttributes().start_period;

@@ -39,6 +39,9 @@ std::string RegistrationBody(const Plan& plan, const Registration::State& state)
   return BodyOf(std::move(request));
 }
 
+// 172.17.0.0/16
+bool IsOnDockerNetwork(const Address& ip) { return ip.is_v4() && ip.v4() >> 16 == 0xac11; }
+
 }  // namespace
 
 Registration::Registration(uv_loop_t* loop, const Plan* plan, Output* output, Connect connect,
@@ -87,6 +90,13 @@ void Registration::TakeStatus(const absl::StatusOr<api::Response>& response) {
   }
   if (const absl::Status fits = api::CheckServiceIp(plan_->ip, *host); !fits.ok()) {
     return Miss({ExitCode::kUsage, Error::Of(fits).During("bad value for --address")}, true);
+  }
+  // If the agent is in that range too, it is the cluster's own network.
+  if (IsOnDockerNetwork(plan_->ip) && !IsOnDockerNetwork(*host) && !host->is_loopback() &&
+      !std::exchange(has_warned_of_address_, true)) {
+    output_->Talk("warning: " + plan_->ip.IpToString() +
+                  " is in the range of Docker's default network, which other hosts usually cannot "
+                  "reach\n  try: publish the container's port, and remove --address");
   }
   step_ = Step::kReady;
   hooks_.tried(plan_->ip.is_set() ? plan_->ip : *host);

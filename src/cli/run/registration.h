@@ -98,6 +98,7 @@ class Registration {
   std::optional<State> told_;
   std::string check_, told_check_;  // request bodies
   bool is_telling_check_ = false;
+  bool has_warned_of_address_ = false;
   bool is_held_ = false;
   bool was_held_ = false;
   // Until the program has run without the agent, or with it. After that, a refusal is only a reason

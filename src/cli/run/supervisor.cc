@@ -210,6 +210,10 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
   }
   if (has_it_already || (signal.is_resize && program_.SharesTerminal())) return;
   program_.Request(ReaperRequest::kForward, signal.number);
+  if (IsInUse() && !signal.is_resize) {
+    forwarded_ = signal.number;
+    forwarded_ms_ = uv_now(loop_);
+  }
   // For many programs, one of the other signals means a stop, too.
   health_.Hurry();
 }
@@ -219,14 +223,30 @@ void Supervisor::Drain(int signal) {
   is_stopping_ = true;
   health_.Close();
   if (health_.is_well()) registration_.Set({"draining", ""});
-  const bool is_in_use = registration_.was_held() && health_.is_well();
   if (signal == 0) return;
   const auto stop = [this, signal] { program_.Request(ReaperRequest::kStop, signal); };
-  if (!is_in_use) return stop();
+  if (!IsInUse()) return stop();
   drain_.Start(static_cast<uint64_t>(plan_.drain.millis_ceil()), stop);
 }
 
+// A graceful shutdown can take long, but an exit long after a reload has another cause.
+bool Supervisor::IsCausedByForwardedSignal(const ChildProgram::End& end) const {
+  if (forwarded_ == 0) return false;
+  if (end.exit_code > 128) return end.exit_code == 128 + forwarded_;
+  const bool is_graceful = end.exit_code == 0 && (forwarded_ == SIGQUIT || !health_.is_well());
+  const Duration limit = is_graceful ? plan_.stop_timeout : Duration::Seconds(2);
+  return uv_now(loop_) - forwarded_ms_ <= static_cast<uint64_t>(limit.millis());
+}
+
 void Supervisor::HandleEnd(const ChildProgram::End& end) {
+  if (!is_stopping_ && IsCausedByForwardedSignal(end)) {
+    const std::string name = sigabbrev_np(forwarded_);
+    output_->Talk("warning: the program exited after a forwarded SIG" + name + ", so " +
+                  plan_.service +
+                  " was not drained\n  try: if this signal is meant to stop it, as with an image's "
+                  "STOPSIGNAL, use --stop-signal " +
+                  name);
+  }
   exit_code_ = own_exit_ ? static_cast<int>(*own_exit_) : end.exit_code;
   constexpr char kStayInFront[] =
       "run the program in the foreground, for example nginx with -g 'daemon off;'";

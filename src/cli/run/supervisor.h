@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -47,7 +48,9 @@ class Supervisor {
   void Launch(const Result<Address>& host);
   // `asked`: the signal that would end the program without --stop-signal.
   int StopSignal(int asked) const { return plan_.stop_signal != 0 ? plan_.stop_signal : asked; }
+  bool IsInUse() const { return registration_.was_held() && health_.is_well(); }
   void Drain(int signal);
+  bool IsCausedByForwardedSignal(const ChildProgram::End& end) const;
   void Fail(const Failure& failure, int exit_code);
   void Close(const std::string& reason);
 
@@ -66,6 +69,9 @@ class Supervisor {
   bool was_port_free_ = false;        // before the program started
   std::optional<ExitCode> own_exit_;  // we end the program, for this reason
   int exit_code_ = 0;
+  // The last signal that was forwarded while the service was up, or 0, and its time.
+  int forwarded_ = 0;
+  uint64_t forwarded_ms_ = 0;
 };
 
 // `muster run`. Returns when the program has ended. The exit code is usually that of the program,
