@@ -1,5 +1,8 @@
 #include "src/agent/start/settings.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cstdint>
 #include <iterator>
 #include <optional>
@@ -44,6 +47,15 @@ constexpr size_t kMiB = size_t{1024} * 1024;
 constexpr size_t kBytesMin = kMiB;
 constexpr size_t kBytesMax = 1024 * kMiB;
 
+// The container image cannot know its user, so its data directory is shared like /tmp. The owner
+// makes it private, and any other user gets a subdirectory, unless that would ignore a key file.
+bool NeedsOwnSubdirectory(const std::string& base) {
+  struct stat info {};
+  return stat(base.c_str(), &info) == 0 && (info.st_mode & S_ISVTX) != 0 &&
+         (info.st_mode & S_IWOTH) != 0 && info.st_uid != geteuid() &&
+         lstat((base + "/keys").c_str(), &info) != 0;
+}
+
 absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, Settings* settings) {
   settings->data_dir = member::FromUserFolder(config.data_dir);
   if (config.data_dir.empty()) {
@@ -57,6 +69,8 @@ absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, S
     if (settings->advertise.is_loopback()) {
       absl::StrAppend(&settings->data_dir, "/", member::IpAsWord(settings->advertise), "_",
                       settings->advertise.port());
+    } else if (NeedsOwnSubdirectory(host.data_base)) {
+      absl::StrAppend(&settings->data_dir, "/uid-", geteuid());
     }
   }
   const std::string own_socket = settings->data_dir + "/agent.sock";

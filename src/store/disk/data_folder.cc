@@ -61,9 +61,17 @@ std::vector<std::filesystem::path> EntriesOfOthers(const std::string& folder) {
   return found;
 }
 
+// The container image shares /var/lib/muster with all users, until its owner runs an agent there.
+bool IsUnclaimedVolume(const std::string& path) {
+  struct stat info {};
+  return path.ends_with("/lib/muster") && stat(path.c_str(), &info) == 0 &&
+         info.st_uid == geteuid() && (info.st_mode & S_ISVTX) != 0;
+}
+
 // True if the folder is empty, or an agent alone has used it before. We do not change the mode of
 // any other folder, such as /tmp.
 bool IsOurs(const std::string& path) {
+  if (IsUnclaimedVolume(path)) return true;
   if (access((path + "/lock").c_str(), F_OK) == 0) return EntriesOfOthers(path).empty();
   std::error_code error;
   return std::filesystem::is_empty(path, error) && !error;
