@@ -132,6 +132,8 @@ STAGES = {
                             Bazel(targets="//tests/system:clients_long"), "stacks"),
     "conda-clients": Stage("the clients with conda-forge's Python, Go and Node (needs root)",
                            Script("tests/system/run clients --conda")),
+    "containers": Stage("the manual's recipes on real Docker and Kubernetes (needs root)",
+                        Script("tests/system/run containers -n0")),
     "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
         targets="//tests/system:storage",
         command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
@@ -147,6 +149,6 @@ GROUPS = {
     "all": "lint build quick rest layers sanitized package manual supervisors editor",
     "release": "bench long-sweeps threads long-threads checked long-checked long-sanitized "
                "packaged long-stacks long-clients conda python-servers conda-clients "
-               "power-cuts burst scale fuzz files bazel modules artifacts",
+               "containers power-cuts burst scale fuzz files bazel modules artifacts",
     "tidy": "lint clang-tidy editor",
 }

@@ -1,9 +1,8 @@
-"""web-2 runs its agent as Docker would, in two ways. Then web-3 stands behind a NAT.
+"""web-3 stands behind a NAT. Then the hosts stand in for pods, with three kinds of volume and IPv6.
 
-Finally, the hosts stand in for the pods of Kubernetes and the containers of Compose.
+tests/system/containers runs the recipes on real engines, but has neither these volumes nor IPv6.
 """
 
-import argparse
 import dataclasses
 import json
 import os
@@ -33,59 +32,6 @@ table ip outer {
 END"""
 
 
-def docker_run(page, inner_ip=""):
-    """Replaces the agent of web-2 by that of the block's command."""
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--detach", action="store_true")
-    for flag in ("--name", "--restart", "--network", "--hostname", "--volume", "--cap-drop",
-                 "--security-opt"):
-        parser.add_argument(flag)
-    for flag in ("--env", "--publish"):
-        parser.add_argument(flag, action="append")
-    given = parser.parse_args(shlex.split(page.block.text.replace("\\\n", ""))[2:-1])
-    assert given.volume == "muster:/var/lib/muster"
-    page.web2.run("systemctl stop muster container; systemctl reset-failed")
-    page.web1.expect("muster members --status left", "web-2")
-    command = ["env", *given.env, "muster", "agent", "--data-dir", "/var/lib/volume"]
-    if given.network != "host":
-        assert given.hostname == page.web2.name
-        publish(page.web2, given.publish, inner_ip)
-        command = ["nsenter", "--net=/run/netns/inner", *command]
-    page.web2.run(f"systemd-run --unit container {shlex.join(command)}")
-    page.web1.expect("muster members --status 'alive!'", "10.0.1.12:7946")
-    page.web1.expect("muster send hello --wait all", "3 of 3")
-    page.web2.expect("muster send hello --wait all --agent /var/lib/volume/agent.sock", "3 of 3")
-
-
-def publish(host, ports, inner_ip):
-    """The machine keeps the flows of an earlier container."""
-    rules = ""
-    for port in ports:
-        outer, inner, protocol = port.replace("/", ":").split(":")
-        rules += f"iif eth0 {protocol} dport {outer} dnat to {inner_ip}:{inner}; "
-    host.run(f"""ip link del docker0; ip netns del inner; set -e
-        ip netns add inner
-        ip link add docker0 up type veth peer name eth0 netns inner
-        ip address add 172.17.0.1/16 dev docker0
-        nsenter --net=/run/netns/inner sh -ec 'ip link set lo up; ip link set eth0 up
-            ip address add {inner_ip}/16 dev eth0; ip route add default via 172.17.0.1'
-        unshare --mount-proc sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'
-        nft 'add table ip docker; flush table ip docker; table ip docker {{
-            chain in {{ type nat hook prerouting priority -100; {rules} }}
-            chain out {{ type nat hook postrouting priority 100; oif eth0 masquerade; }}; }}'""")
-
-
-@before("--network host")
-def the_container_has_the_network_of_its_host(page):
-    docker_run(page)
-
-
-@before("--publish")
-def the_container_is_recreated_with_another_inner_address(page):
-    docker_run(page, "172.17.0.2")
-    docker_run(page, "172.17.0.3")
-
-
 @before("advertise =")
 def a_nat_is_set_up(page):
     for host in (page.web1, page.web2):
@@ -99,13 +45,11 @@ def events_pass_the_nat(page):
     page.web1.expect("muster members --status 'alive!'", "192.0.2.7:7946")
     for host in (page.web1, page.web3):
         host.expect("muster send hello --wait all", "3 of 3")
-    remove_the_nats(page)
+    remove_the_nat(page)
 
 
-def remove_the_nats(page):
+def remove_the_nat(page):
     """The pods use the hosts' own addresses."""
-    page.web2.run("systemctl stop container && nft delete table ip docker && "
-                  "ip link del docker0 && ip netns del inner")
     page.web3.run("systemctl stop muster && nft delete table ip outer")
     for host in page.hosts:
         host.run("ip route del 192.0.2.7")
@@ -342,35 +286,7 @@ def start_anew_with_ipv6(page, pods, service):
 
 
 @before("docker compose up")
-def the_containers_form_a_cluster(page):
+def the_settings_of_the_agents_are_valid(page):
     compose, = documents(page, "compose.yaml")
-    services = compose["services"]
-    for service in services.values():
-        assert service["cap_drop"] == ["ALL"]
-        assert service["security_opt"] == ["no-new-privileges:true"]
-        assert not {"command", "entrypoint", "environment", "user"} & set(service)
-    mounts = {"/var/lib/muster": "/node/data", "/etc/muster": "/node/config"}
-    empty(page)
-    for host in page.hosts:
-        agent = services[host.name]
-        program, = (each for each in services.values()
-                    if each.get("network_mode") == f"service:{host.name}")
-        config, = agent["configs"]
-        assert agent["hostname"] == host.name
-        assert agent["volumes"] == [f"{host.name}:/var/lib/muster"]
-        host.write(config["target"].replace("/etc/muster", "/node/config"),
-                   compose["configs"][config["source"]]["content"])
-        # Docker gives a new volume the owner and mode of the folder in the image.
-        host.run(f"install -d -o {MUSTER.uid} -g {MUSTER.gid} -m 700 /node/data")
-        start(host, "in-muster", inside(image_of(agent), mounts))
-        start(host, "in-web", inside(image_of(program), {}))
-
-    def expect(host, command, text=""):
-        host.expect(inside(MUSTER, mounts, shlex.split(command)), text)
-
-    for host in page.hosts:
-        expect(host, "muster services web --status up --expect 3")
-        expect(host, shlex.join(services[host.name]["healthcheck"]["test"][1:]))
-        host.expect("curl -fsS http://127.0.0.1:7980/v1/services", "10.0.1.13:8080")
-    stop(page.web3, "in-web")
-    expect(page.web1, "muster services --status down -o wide", "web-3")
+    page.web1.write("/node/compose.toml", compose["configs"]["muster"]["content"])
+    page.web1.run("muster config check /node/compose.toml")
