@@ -3,20 +3,19 @@
 import asyncio
 import os
 import re
-import threading
 import time
 
 from . import _uwsgi
 from ._agent import Agent, Backoff, Tags, as_muster_error, tag_filter
 from ._balancer import Balancer
 from ._lifetime import Resource
-from ._threads import threads_are_green, threads_stall
+from ._threads import Flag, threads_are_green, threads_stall
 from ._types import Instance, Json, Listing, MusterError, ResolveError, parse_instance
 
 FIRST_LIST_TIMEOUT = 5.0
+REFRESH_TIMEOUT = 1.0  # if there is a list, but it may be stale
 # Without a background thread, callers refresh the list.
 REFRESH_INTERVAL = 0.5  # half of the default drain
-REFRESH_TIMEOUT = 1.0
 REFRESH_PAUSE = 10.0  # after a timeout, so that a frozen agent delays few calls
 
 
@@ -35,6 +34,7 @@ class Resolver(Resource):
         self._last_good: Balancer | None = None
         self._warning: str | None = None
         self._error = MusterError("timeout", f"the agent has not listed the service {name!r} yet")
+        self._was_polling = False  # at the last fork
         super().__init__(agent)
         self._start(is_current=False)
 
@@ -49,7 +49,7 @@ class Resolver(Resource):
         return self._choose()
 
     def _start(self, is_current: bool) -> None:
-        self._ready = threading.Event()
+        self._ready = Flag()
         if is_current:
             self._ready.set()
         self._deadline = self._refresh_at = 0.0
@@ -76,10 +76,13 @@ class Resolver(Resource):
     def _time_to_wait(self) -> float:
         if self.closed:
             return 0
-        self._deadline = self._deadline or time.monotonic() + FIRST_LIST_TIMEOUT
+        self._deadline = self._deadline or time.monotonic() + self._timeout()
         if not self._has_thread and time.monotonic() >= self._refresh_at:
             self._refresh()
         return 0 if self._ready.is_set() else self._deadline - time.monotonic()
+
+    def _timeout(self) -> float:
+        return REFRESH_TIMEOUT if self._last_good else FIRST_LIST_TIMEOUT
 
     def _balancer(self) -> Balancer:
         if self.closed:
@@ -118,7 +121,7 @@ class Resolver(Resource):
 
     def _refresh(self) -> None:
         pause = REFRESH_INTERVAL
-        timeout = REFRESH_TIMEOUT if self._last_good else FIRST_LIST_TIMEOUT
+        timeout = self._timeout()
         try:
             self._update(self._agent.call("GET", "services", self._query, timeout=timeout))
         except MusterError as error:
@@ -147,7 +150,10 @@ class Resolver(Resource):
             self._ready.set()
         self._backoff.reset()
 
+    def _before_fork(self) -> None:
+        # A parent that runs no greenlets, as in gunicorn 25, leaves the next list unread.
+        self._was_polling = threads_are_green() and self._scope.awaits_response()
+
     def _after_fork(self) -> None:
-        # A parent may not run its greenlets, as in gunicorn 25.
-        was_following = self._has_thread and not threads_are_green()
-        self._start(is_current=was_following and self._last_good is not None)
+        was_following = self._was_polling if threads_are_green() else self._has_thread
+        self._start(is_current=was_following and bool(self._last_good) and self._ready.is_set())

@@ -27,6 +27,7 @@ def handle(event):
     record(f"events-{os.getpid()}", text)
 
 
+muster_client._resolver.REFRESH_TIMEOUT = 100  # Load must not give a new worker a stale list.
 muster = muster_client.Muster(on_warning=lambda text: record("warnings", text))
 async_muster = muster_client.AsyncMuster()
 http = httpx.Client(transport=muster.transport(verify=False), timeout=100)

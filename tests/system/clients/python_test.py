@@ -5,6 +5,8 @@ from tests.system.clients import python_programs
 from tests.system.clients.python_programs import SERVER_PYTHON
 
 GEVENT = "from gevent import monkey; monkey.patch_all()"
+# greenlet 2 can crash if a native thread ends while Python exits.
+EXIT = "os._exit(0)"
 
 
 class PythonTest(python_programs.ProgramTest):
@@ -298,6 +300,101 @@ class PythonTest(python_programs.ProgramTest):
                 until(lambda: events)
                 assert isinstance(events[0], Gap)
         """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_child_waits_only_if_its_list_may_be_stale(self):
+        self.execute(f"agent = {self.host.agent.pid}", """
+            import signal, muster_client._resolver as limits
+            limits.FIRST_LIST_TIMEOUT = limits.REFRESH_TIMEOUT = 3600
+
+            def check_child(count, is_frozen):
+                os.kill(agent, signal.SIGSTOP if is_frozen else 0)
+                if not (child := os.fork()):
+                    found = web.instances()
+                    # A wait for the frozen agent would end with a warning.
+                    assert (len(found), found.warning) == (count, None), (found, found.warning)
+                    os._exit(0)
+                status = os.waitpid(child, 0)[1]
+                os.kill(agent, signal.SIGCONT)
+                assert status == 0
+
+            def register_without_yielding(port):
+                def run():
+                    muster.register("web", port)
+                    until(lambda: not web._scope.awaits_response())
+                    done.put(None)
+
+                done = monkey.get_original("queue", "SimpleQueue")()
+                monkey.get_original("_thread", "start_new_thread")(run, ())
+                done.get(timeout=100)
+
+            muster = Muster()
+            web = muster.resolve("web")
+            assert web.instances() == []
+            check_child(0, is_frozen=True)
+            register_without_yielding(81)
+            check_child(1, is_frozen=False)
+            until(web.instances)
+            register_without_yielding(82)
+            limits.REFRESH_TIMEOUT = 0.01
+            check_child(1, is_frozen=True)
+        """, EXIT, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_resources_move_between_native_threads(self):
+        program = """
+            import gevent.threadpool
+
+            def here(function, *arguments):
+                return function(*arguments)
+
+            def in_pool(function, *arguments):
+                return pool.apply(function, arguments)
+
+            pool, warnings = gevent.threadpool.ThreadPool(1), []
+            for name, create, use in ("a", here, in_pool), ("b", in_pool, here):
+                muster, handled = Muster(on_warning=warnings.append), []
+                held = create(lambda: muster.register(name, server.server_port, drain=0.01))
+                create(muster.on_event, name, lambda _: handled.append(threading.get_native_id()))
+                events, members = create(muster.subscribe, name), create(muster.watch_members)
+                until(lambda: use(create(muster.resolve, name).instances))
+                assert use(next, members)
+                for read in use, create:
+                    gevent.spawn_later(0.05, muster.send, name, read.__name__)
+                    assert read(next, events).text == read.__name__
+                until(lambda: len(handled) == 2)
+                assert held.is_registered
+                reader = gevent.spawn(create, list, events)
+                use(muster.close)
+                assert (reader.get(), warnings) == ([], []), warnings
+        """
+        self.execute(program, "assert handled == 2 * [os.getpid()]", first=GEVENT,
+                     python=SERVER_PYTHON)
+        self.execute(program, EXIT, first=GEVENT.replace("()", "(thread=False)"),
+                     python=SERVER_PYTHON)
+
+    def test_python_gevent_close_wakes_and_frees_each_native_thread(self):
+        self.execute("""
+            import gevent, muster_client._resolver
+            muster_client._resolver.FIRST_LIST_TIMEOUT = 3600
+
+            def wait_and_close():
+                created = []
+                monkey.get_original("_thread", "start_new_thread")(
+                    lambda: created.append(Muster("/missing.sock").resolve("web")), ())
+                until(lambda: created)
+                resolver, = created
+                waiters = [each.spawn(raises, ResolveError, "closed", resolver.pick)
+                           for each in (gevent, pool)]
+                gevent.spawn_later(0.05, resolver.close)
+                for each in waiters:
+                    each.get()
+
+            pool = gevent.get_hub().threadpool
+            pool.maxsize = 1
+            for _ in range(3):
+                wait_and_close()
+            # Only the main thread and the pool keep an event loop.
+            until(lambda: os.popen(f"ls -l /proc/{os.getpid()}/fd").read().count("eventpoll") <= 2)
+        """, EXIT, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
