@@ -24,14 +24,38 @@ func newSnapshot(instances []Instance, zone string) *snapshot {
 		all: newWeightTable(instances), local: newWeightTable(local)}
 }
 
-// pick returns nil if no instance is accepted.
+// pick is like scan, but takes constant time if most instances are accepted. It may call accept
+// for any of them, and more than once.
 func (s *snapshot) pick(near bool, accept func(Instance) bool) *Instance {
-	if near {
-		if choice := s.local.pick(accept); choice != nil {
-			return choice
+	table := &s.all
+	if near && len(s.local.instances) > 0 {
+		table = &s.local
+	}
+	for i := 0; i < maxDraws && i < len(table.instances); i++ {
+		if drawn := table.draw(); accept(*drawn) {
+			return drawn
 		}
 	}
-	return s.all.pick(accept)
+	return s.scan(near, accept)
+}
+
+// scan chooses by weight in one pass, with reservoir sampling. It returns nil if no instance is
+// accepted.
+func (s *snapshot) scan(near bool, accept func(Instance) bool) (choice *Instance) {
+	total, foundNear := 0, false
+	for i, each := range s.all.instances {
+		isNear := near && s.zone != "" && each.Zone == s.zone
+		if (foundNear && !isNear) || !accept(each) {
+			continue
+		}
+		if isNear && !foundNear {
+			total, foundNear = 0, true
+		}
+		if total += each.Weight; randomBelow(total) < each.Weight {
+			choice = &s.all.instances[i]
+		}
+	}
+	return choice
 }
 
 // A weightTable draws instances by weight in constant expected time. Each instance owns a range of
@@ -68,23 +92,4 @@ func (t *weightTable) draw() *Instance {
 		i++
 	}
 	return &t.instances[i]
-}
-
-func (t *weightTable) pick(accept func(Instance) bool) (choice *Instance) {
-	for i := 0; i < maxDraws && i < len(t.instances); i++ {
-		if drawn := t.draw(); accept(*drawn) {
-			return drawn
-		}
-	}
-	total := 0
-	for i, each := range t.instances {
-		if !accept(each) {
-			continue
-		}
-		// This is weighted reservoir sampling, which needs only one pass.
-		if total += each.Weight; randomBelow(total) < each.Weight {
-			choice = &t.instances[i]
-		}
-	}
-	return choice
 }

@@ -39,7 +39,11 @@ func (p *picker) isReady(instance muster.Instance) bool { return p.ready[instanc
 
 func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 	if p.service != nil {
-		if instance, err := p.service.PickFunc(info.Ctx, p.isReady); err == nil {
+		instance, err := p.service.Pick(info.Ctx) // takes constant time, unlike PickFunc
+		if err == nil && !p.isReady(instance) {
+			instance, err = p.service.PickFunc(info.Ctx, p.isReady)
+		}
+		if err == nil {
 			return balancer.PickResult{SubConn: p.ready[instance.Address]}, nil
 		}
 	}

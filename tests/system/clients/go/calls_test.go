@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -82,7 +83,7 @@ func TestEachTransportKeepsItsOwnRecentServices(t *testing.T) {
 	equal(t, lists.Load(), 151)
 }
 
-func TestChoiceFollowsWeightsAndExaminesOneOf600(t *testing.T) {
+func TestChoiceFollowsWeights(t *testing.T) {
 	instances := make([]muster.Instance, 600)
 	for i := range instances {
 		instances[i] = muster.Instance{Address: fmt.Sprint(i), Weight: 1 + i%2*8}
@@ -92,16 +93,33 @@ func TestChoiceFollowsWeightsAndExaminesOneOf600(t *testing.T) {
 	defer resolver.Close()
 	byWeight, seen := map[int]int{}, map[string]bool{}
 	for i := 0; i < 100_000; i++ {
-		seen[must(resolver.PickFunc(ctx, func(each muster.Instance) bool {
-			byWeight[each.Weight]++
-			return true
-		})).Address] = true
+		choice := must(resolver.Pick(ctx))
+		byWeight[choice.Weight]++
+		seen[choice.Address] = true
 	}
-	equal(t, byWeight[1]+byWeight[9], 100_000)
 	equal(t, 9_000 < byWeight[1] && byWeight[1] < 11_000, true)
 	equal(t, len(seen), 600)
 	isLast := func(each muster.Instance) bool { return each.Address == "599" }
 	equal(t, must(resolver.PickFunc(ctx, isLast)).Address, "599")
+}
+
+func TestPickFuncOffersEachInstanceOnceInOrder(t *testing.T) {
+	client, _ := listing(t, []muster.Instance{{Address: "a"}, {Address: "b"}, {Address: "c"}}...)
+	resolver := client.Resolve("web", nil)
+	defer resolver.Close()
+	for _, accepts := range []bool{true, false} {
+		offered := ""
+		_, err := resolver.PickFunc(ctx, func(each muster.Instance) bool {
+			offered += each.Address
+			return accepts
+		})
+		equal(t, offered, "abc")
+		equal(t, errors.Is(err, muster.ErrNoInstances), !accepts)
+	}
+}
+
+func TestHTTPClientHasADefaultTimeout(t *testing.T) {
+	equal(t, new(muster.Client).HTTPClient().Timeout, 30*time.Second)
 }
 
 func TestReplayedRequestIsNeverUnreachable(t *testing.T) {
