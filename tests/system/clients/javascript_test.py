@@ -1,4 +1,4 @@
-"""How the JavaScript client finds the socket of a local agent."""
+"""How the JavaScript client finds the socket of a local agent, and differs from `fetch`."""
 
 import os
 import shutil
@@ -13,6 +13,15 @@ from tests.harness.rack import sh
 
 
 class JavaScriptTest(RackTest):
+    def test_the_options_and_objects_of_fetch_differ_as_documented(self) -> None:
+        host, = self.rack.start(1)
+        host.ask("PUT", "/v1/services/web:80", {})
+        done = subprocess.run(
+            [*host.namespace, "node", f"{os.path.dirname(__file__)}/fetch_differences.mjs"],
+            env={**host.environment, "MUSTER_AGENT": host.socket}, timeout=DEADLINE,
+            capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_the_javascript_client_finds_the_agent_of_a_normal_user(self) -> None:
         home = f"{self.rack.folder}/home"
         shutil.copytree(f"{os.path.dirname(__file__)}/../../../src/js/client", home)

@@ -6,12 +6,13 @@ An outcome consists of the response or the type of the error, and of all that th
 import contextlib
 import itertools
 import socket
+import time
 import uuid
 
 from tests.harness import timing
 from tests.system.clients import differences
 from tests.system.clients import sites
-from tests.system.clients.applications import callers_on, for_each
+from tests.system.clients.applications import Driver, callers_on, for_each
 from tests.system.clients.sites import redirect
 
 FAILS = "an error"
@@ -163,6 +164,9 @@ class PlainTest(sites.SiteTest):
         self.serve(445, "other",
                    certificate=sites.Authority(f"{self.rack.folder}/unknown").issue("DNS:other"))
         self.serve(446, "web", certificate=self.authority.issue("DNS:web"), delay=sites.SLOW)
+        # This site offers HTTP/2, but fails if a client accepts it.
+        modern = self.serve(447, "web", certificate=self.authority.issue("DNS:web"))
+        modern.tls.set_alpn_protocols(["h2", "http/1.1"])
         with self.comparing():
             self.compare(200, "https://secure/", **POST, stream=True)
             self.compare(FAILS, "https://pair/", after="https://secure/")
@@ -172,6 +176,30 @@ class PlainTest(sites.SiteTest):
                          unless=("Certificate", lambda own: summary(own) == 200))
             self.compare(FAILS, "https://other:445/")
             self.compare(200, "https://web:446/")
+            self.compare(200, "https://web:447/",
+                         unless=("HTTP/2", lambda own: summary(own) == 200))
+
+    @timing.test(limit=0.3)  # half of the time by which the pause exceeds the idle timeout
+    def test_idle_connections(self):
+        def scenario(driver):
+            own, plain = (self.serve(driver.port + offset, "pair") for offset in (0, 100))
+            for pause in 0, sites.SLOW:
+                time.sleep(pause)
+                for site in own, plain:
+                    driver.do("call", url=f"http://pair:{site.server_address[1]}/",
+                              plain=site is plain)
+            expected = 2 if differences.applies("Idle connections", driver.language) else 1
+            self.assertEqual((len(own.accepted), len(plain.accepted)), (expected, 1))
+
+        for_each(callers_on(self.host), scenario)
+
+    @timing.test(limit=0.25)  # half of the time for which the site delays its consent
+    def test_go_does_not_wait_for_100_continue(self):
+        driver = Driver("go", self.host)
+        for plain in False, True:
+            request, = self.outcome(driver, {"Expect": "100-continue"}, url="http://web/",
+                                    plain=plain, **POST)["requests"]
+            self.assertEqual(request["early"], str(not plain))
 
     @timing.test(limit=0.5)  # half of the time for which a connection stays idle
     def test_a_server_that_reloads(self):

@@ -44,6 +44,14 @@ class Handler(applications.Handler):
             time.sleep(self.server.delay)
             super().handle()
 
+    def handle_expect_100(self):
+        """Records in the header `Early` whether the body arrives without the server's consent."""
+        time.sleep(0.5)
+        self.connection.setblocking(False)
+        self.headers["Early"] = str(bool(self.rfile.peek(1)))
+        self.connection.setblocking(True)
+        return super().handle_expect_100()
+
     def serve(self):
         path, _, query = self.path.partition("?")
         if path == "/read_slowly":
