@@ -28,6 +28,7 @@ void RunningAgent::Examine(api::Dns::Examined done) {
   handlers_->Examine([this, checks, finish](std::vector<api::Dns::Check> found) {
     for (const api::Dns::Check& check : member_.services().Examine()) found.push_back(check);
     if (const auto check = binding_->Examine()) found.push_back(*check);
+    for (const api::Dns::Check& check : listeners_.Examine()) found.push_back(check);
     checks->insert(checks->begin(), found.begin(), found.end());
     finish();
   });
@@ -83,7 +84,7 @@ ReloadRecord::Present RunningAgent::CompareFiles(const ExaminedFiles& files) {
   reload.Update(files.datastore);
   present.reload = Error::Of(reload);
   if (files.settings.ok() || !config_.reload) present.needs_restart = PendingChanges(files);
-  if (files.access.ok() && files.access_hash != access_hash_) {
+  if (listeners_.NeedsReload(files)) {
     present.needs_reload.emplace_back("the tokens or the certificate");
   }
   present.secrets = Error::Of(files.datastore);

@@ -106,18 +106,26 @@ absl::Status TryNewListeners(const Settings& wanted, const Settings& running,
       MUSTER_RETURN_IF_ERROR(TryGossipSocket(SOCK_STREAM, needed));
     }
   }
-  const Address& http = wanted.http.address;
-  if (!IsNew(http, running.http.address)) return absl::OkStatus();
-  // Startup replaces the gossip sockets, then the DNS sockets, and then the HTTP socket. A port
-  // that any of them releases is therefore free in time.
-  const bool is_released = http.port() == ports.http ||
-                           (http.port() == ports.gossip && wanted.bind != running.bind) ||
-                           (http.port() == ports.dns && wanted.dns.address != running.dns.address);
-  if (is_released) return CheckHostHas("--http", http);
-  Address bound;
-  MUSTER_ASSIGN_OR_RETURN(const int listener, api::ListenTcp(http, &bound));
-  close(listener);
-  return absl::OkStatus();
+  const auto try_http = [&](const char* flag, const Address& http) -> absl::Status {
+    // Startup replaces the gossip sockets, then the DNS sockets, and then both HTTP sockets. A port
+    // that any of them releases is therefore free in time.
+    const bool is_released =
+        (http.port() == ports.http && wanted.http.address != running.http.address) ||
+        (http.port() == ports.consul &&
+         wanted.http.consul_address != running.http.consul_address) ||
+        (http.port() == ports.gossip && wanted.bind != running.bind) ||
+        (http.port() == ports.dns && wanted.dns.address != running.dns.address);
+    if (is_released) return CheckHostHas(flag, http);
+    Address bound;
+    MUSTER_ASSIGN_OR_RETURN(const int listener, api::ListenTcp(http, &bound, -1, flag));
+    close(listener);
+    return absl::OkStatus();
+  };
+  if (IsNew(wanted.http.address, running.http.address)) {
+    MUSTER_RETURN_IF_ERROR(try_http("--http", wanted.http.address));
+  }
+  if (!IsNew(wanted.http.consul_address, running.http.consul_address)) return absl::OkStatus();
+  return try_http("--consul-http", wanted.http.consul_address);
 }
 
 uint16_t PortOfSocket(int fd) {

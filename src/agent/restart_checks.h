@@ -33,10 +33,11 @@ struct PortsInUse {
   uint16_t gossip = 0;
   uint16_t dns = 0;
   uint16_t http = 0;
+  uint16_t consul = 0;
 };
 
-// Tests a changed --bind or --http address by binding it briefly. If the agent itself holds the
-// port until the restart, this checks only that the host has the IP address.
+// Tests a changed --bind, --http or --consul-http address by binding it briefly. If the agent
+// itself holds the port until the restart, this checks only that the host has the IP address.
 absl::Status TryNewListeners(const Settings& wanted, const Settings& running,
                              const PortsInUse& ports);
 

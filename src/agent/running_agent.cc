@@ -1,13 +1,11 @@
 #include "src/agent/running_agent.h"
 
 #include <glog/logging.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <filesystem>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,14 +26,11 @@
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
-#include "src/dns/server.h"
-#include "src/dns/settings.h"
 #include "src/member/common/start_failure.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/child.h"
 #include "src/runtime/programs/environment.h"
-#include "src/runtime/sockaddr.h"
 #include "src/store/datastore/presence_factory.h"
 
 namespace muster::agent {
@@ -55,14 +50,6 @@ constexpr int kFlushMillisMax = 100;
 constexpr uint64_t kRereadMs = Trial::kLimitMs;
 
 bool HasServiceManager() { return std::getenv("NOTIFY_SOCKET") != nullptr; }
-
-// Creates the folder of the spare socket, and the one above. The server reports errors.
-void MakeFoldersOf(const std::string& socket_path) {
-  const std::filesystem::path folder = std::filesystem::path(socket_path).parent_path();
-  for (const std::filesystem::path& each : {folder.parent_path(), folder}) {
-    mkdir(each.c_str(), 0755);
-  }
-}
 
 void ReserveCursors(const std::vector<HandlerSettings>& handlers, EventKeeper* events) {
   events->EndReservations();
@@ -100,10 +87,10 @@ RunningAgent::RunningAgent(const Config& config, Settings settings, member::Star
                            api::HttpAccess access, const Handover& handover)
     : config_(config),
       settings_(std::move(settings)),
-      handover_(handover),
+      is_restart_(handover.is_restart()),
       disk_(&loop_, kRereadMs),
       member_(&loop_, &settings_, std::move(keys), {handover.lock, {handover.udp, handover.tcp}}),
-      http_access_(&loop_, settings_.http, std::move(access)) {
+      listeners_(&loop_, &settings_, &member_, std::move(access), handover) {
   member_.own_keys().OnSecret(ForbidCoreDumps);
 }
 
@@ -114,25 +101,21 @@ absl::Status RunningAgent::Start() {
   MUSTER_RETURN_IF_ERROR(OpenFolder());
   MUSTER_RETURN_IF_ERROR(StartMember(started));
   MUSTER_RETURN_IF_ERROR(StartPresence());
-  MUSTER_RETURN_IF_ERROR(StartDns());
-  MUSTER_RETURN_IF_ERROR(StartServer());
-  const bool rejoins =
-      handover_.is_restart() && member_.driver().join_state() == core::JoinState::kJoining;
+  MUSTER_RETURN_IF_ERROR(StartListeners());
+  const bool rejoins = is_restart_ && member_.driver().join_state() == core::JoinState::kJoining;
   MUSTER_RETURN_IF_ERROR(signals_.Start(&loop_, rejoins ? kRejoinMs : 0,
                                         std::bind_front(&RunningAgent::HandleSignal, this)));
   has_run_ = true;
   handlers_->Start(&backend_->events());
-  member_.queries().Open(handover_.is_restart() ? kReconnectTime : Duration::Zero());
+  member_.queries().Open(is_restart_ ? kReconnectTime : Duration::Zero());
   history_->Start(
-      handover_.is_restart(),
-      [this](const api::SelfEvent& event) { backend_->events().Publish(event); },
+      is_restart_, [this](const api::SelfEvent& event) { backend_->events().Publish(event); },
       [this] { return node().NextDeadline(); });
   binding_->Start([this](const std::string& news) {
     backend_->events().Publish(api::SelfEvent{"cluster.data", news, 0});
   });
-  http_access_.Start();
   StartJoinLimit();
-  report_->TellListening(settings_, server_->urls());
+  report_->TellListening(settings_, listeners_.api_urls());
   for (const std::string& note : settings_.notes) LOG(INFO) << runtime::DetailLine("note", note);
   if (runtime::WithholdsDatastore({})) {
     LOG(INFO) << runtime::DetailLine("note", runtime::kDatastoreWithheld);
@@ -281,54 +264,20 @@ absl::Status RunningAgent::StartPresence() {
   return absl::OkStatus();
 }
 
-absl::Status RunningAgent::StartDns() {
-  if (!settings_.dns.address.is_set()) {
-    // Clients would wait there for ever.
-    for (const int fd : {handover_.dns_udp, handover_.dns_tcp}) {
-      if (fd >= 0) close(fd);
-    }
-    return absl::OkStatus();
-  }
-  dns_ = std::make_unique<DnsKeeper>(
-      settings_.dns, DnsKeeper::Sources{&member_.driver(), backend_.get(), &member_.services()});
-  backend_->set_dns(dns_.get());
-  return dns_->Start({handover_.dns_udp, handover_.dns_tcp});
-}
-
-absl::Status RunningAgent::StartServer() {
+absl::Status RunningAgent::StartListeners() {
   api::Server::Options options;
   options.backend = backend_.get();
-  // If the previous program used the spare socket, clients wait there.
-  const std::string& spare = settings_.spare_socket_path;
-  const bool is_at_spare = !spare.empty() && runtime::UnixPathOf(handover_.api) == spare;
-  options.socket_path = is_at_spare ? spare : settings_.socket_path;
-  options.socket_group = settings_.socket_group;
-  options.http = settings_.http.address;
-  options.access = http_access_.access();
   options.on_left = [this] { Stop(ExitCode::kOk); };
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
   options.on_end_request = [this](int process) { handlers_->NoteRequest(process); };
   options.on_restart = std::bind_front(&RunningAgent::Restart, this);
   options.on_examine = std::bind_front(&RunningAgent::Examine, this);
-  options.taken_over = {handover_.api, handover_.http, handover_.api_read};
-  absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
-  if (!server.ok() && !member_.identity().saved.ok() && !spare.empty()) {
-    // A read-only folder takes no socket, but `muster status` must be able to say so.
-    options.socket_path = spare;
-    options.taken_over = {};
-    MakeFoldersOf(spare);
-    server = api::Server::Start(std::move(options));
-  }
-  MUSTER_ASSIGN_OR_RETURN(server_, std::move(server));
-  if (const std::string warning = server_->warning(); !warning.empty()) {
-    LOG(WARNING) << runtime::DetailLine("start.warning", warning);
-  }
-  return absl::OkStatus();
+  return listeners_.Start(std::move(options));
 }
 
 void RunningAgent::StartJoinLimit(bool is_extended) {
   if (!settings_.join_timeout || member_.driver().join_state() == core::JoinState::kAlone) return;
-  if (handover_.is_restart()) return;  // it had joined
+  if (is_restart_) return;  // it had joined
   const int64_t limit_ms = settings_.join_timeout->millis_ceil();
   const int64_t wait_ms = is_extended ? NameWaitMax(member_.facts()).millis() : limit_ms;
   join_limit_.Start(static_cast<uint64_t>(wait_ms), [this, limit_ms, is_extended] {
@@ -350,7 +299,7 @@ void RunningAgent::StartJoinLimit(bool is_extended) {
 // ---- Events and signals ----
 
 void RunningAgent::OnEvent(const core::Event& event) {
-  if (dns_ != nullptr) dns_->OnEvent(event);
+  listeners_.OnEvent(event);
   binding_->OnChange();
   history_->SetMembers(node().members().up_count());
   switch (event.type) {
@@ -410,10 +359,8 @@ void RunningAgent::Reload(api::Reloaded done) {
 }
 
 void RunningAgent::TakeFiles(const CurrentFiles& files, api::Reloaded done) {
-  const absl::Status access = http_access_.Take(files.access);
-  if (access.ok() && server_ != nullptr) server_->SetAccess(http_access_.access());
+  const absl::Status access = listeners_.ReloadAccess(files);
   absl::StatusOr<api::ReloadResult> fixed = TakeConfig(files);
-  if (access.ok()) access_hash_ = files.access_hash;
   if (!settings_.datastore_file.empty()) presence_->RefreshSoon();
   if (fixed.ok() && !files.datastore.ok()) fixed = files.datastore;
   if (!fixed.ok())
@@ -533,11 +480,7 @@ void RunningAgent::CheckNextStart(Trial* trial, const StartChecked& done) {
 
 absl::Status RunningAgent::TryNewAddresses(const Settings& wanted) {
   const member::HostFacts host = member::ReadHostFacts();
-  absl::Status tried = TryDnsAddress(&loop_, wanted.dns, settings_.dns.address);
-  const PortsInUse ports = {PortOfSocket(member_.driver().sockets().udp),
-                            PortOfSocket(dns_ != nullptr ? dns_->sockets().udp : -1),
-                            (server_ != nullptr ? server_->http_address() : Address()).port()};
-  tried.Update(TryNewListeners(wanted, settings_, ports));
+  absl::Status tried = listeners_.TryAddresses(wanted);
   if (wanted.address_rule && wanted.cluster == settings_.cluster) {
     tried.Update(member::ChooseAddress(host, *wanted.address_rule,
                                        member::SeedAddresses(wanted.seeds),
@@ -560,10 +503,7 @@ void RunningAgent::HandOverApi(Lifecycle::Then then) {
   member_.queries().Suspend("its agent is restarting");
   handlers_->NoteRestart();
   handlers_->Stop([] {});
-  server_->HandOver([this, then = std::move(then)](const api::Server::Sockets& sockets) {
-    handover_.api = sockets.unix_socket;
-    handover_.http = sockets.http;
-    handover_.api_read = sockets.read_socket;
+  listeners_.HandOverApi([this, then = std::move(then)] {
     // Mostly their programs have ended meanwhile. The new program could not wait for them.
     handlers_->Stop(then);
   });
@@ -579,21 +519,16 @@ bool RunningAgent::ChangesCluster() {
 
 void RunningAgent::SaveAll(std::function<void(bool is_saved)> then) {
   // A connection that is accepted now would end before its query is read.
-  if (dns_ != nullptr) dns_->SetPaused(true);
+  listeners_.PauseDns();
   member_.folder().Flush(std::move(then), member::FolderWriter::kSaveMs);
 }
 
 void RunningAgent::ReplaceProgram() {
   const runtime::Driver::Sockets gossip = member_.driver().sockets();
-  const dns::Server::Sockets dns = dns_ != nullptr ? dns_->sockets() : dns::Server::Sockets();
-  const Handover handover = {member_.identity().folder.lock_fd(),
-                             gossip.udp,
-                             gossip.tcp,
-                             handover_.api,
-                             handover_.http,
-                             dns.udp,
-                             dns.tcp,
-                             handover_.api_read};
+  Handover handover = listeners_.sockets();
+  handover.lock = lock_fd();
+  handover.udp = gossip.udp;
+  handover.tcp = gossip.tcp;
   LOG(INFO) << runtime::DetailLine("restart", program_.path);
   events_->WarnOfDroppedEvents();
   FlushLog(kFlushMillisMax);
@@ -603,10 +538,7 @@ void RunningAgent::ReplaceProgram() {
 }
 
 absl::Status RunningAgent::ReopenApi() {
-  server_.reset();
-  member_.services().AwaitHolders();
-  if (dns_ != nullptr) dns_->SetPaused(false);
-  absl::Status served = StartServer();
+  absl::Status served = listeners_.Reopen();
   handlers_->Start(&backend_->events());
   member_.queries().Open(kReconnectTime);
   return served;
@@ -630,7 +562,7 @@ void RunningAgent::StopWithMessage(const core::Event& event, ExitCode exit_code)
 void RunningAgent::Exit(ExitCode exit_code, const char* why) {
   LOG(INFO) << runtime::DetailLine("stop", why);
   if (events_ != nullptr) events_->WarnOfDroppedEvents();
-  if (server_ != nullptr) server_->UnlinkSockets();
+  listeners_.UnlinkSockets();
   runtime::Child::KillAll();
   FlushLog();
   std::_Exit(static_cast<int>(exit_code));
@@ -655,13 +587,10 @@ void RunningAgent::Close() {
   backend_->events().Close();
   events_->WarnOfUnsavedEvents();
   member_.queries().Suspend("its agent is stopping");
-  handlers_->Stop([this] {
-    server_ == nullptr ? ClosePresence() : server_->Close([this] { ClosePresence(); });
-  });
+  handlers_->Stop([this] { listeners_.Close([this] { ClosePresence(); }); });
 }
 
 void RunningAgent::ClosePresence() {
-  if (dns_ != nullptr) dns_->Close();
   member_.CloseServices();
   if (presence_ == nullptr) return CloseMember(true);
   presence_->Close(member_.has_said_goodbye(), [this](bool clean) { CloseMember(clean); });

@@ -13,12 +13,11 @@
 #include "src/agent/common/config.h"
 #include "src/agent/current_files.h"
 #include "src/agent/datastore/presence_keeper.h"
-#include "src/agent/dns/dns_keeper.h"
 #include "src/agent/events/cluster_binding.h"
 #include "src/agent/events/event_keeper.h"
 #include "src/agent/handlers/handlers.h"
 #include "src/agent/history/history_keeper.h"
-#include "src/agent/http_access_keeper.h"
+#include "src/agent/listeners.h"
 #include "src/agent/reload_record.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/restart/lifecycle.h"
@@ -27,7 +26,6 @@
 #include "src/agent/start/settings.h"
 #include "src/api/access/tokens.h"
 #include "src/api/offer/driver_backend.h"
-#include "src/api/server.h"
 #include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/time.h"
@@ -38,7 +36,7 @@
 
 namespace muster::agent {
 
-// Connects a member with the parts that serve this host: history, datastore, DNS, API, handlers,
+// Connects a member with the parts that serve this host: history, datastore, listeners, handlers,
 // signals. Start() starts them in this order, and Stop() closes them in reverse order. All parts
 // live until the loop has ended. Only for this folder.
 class RunningAgent : private Lifecycle::Steps {
@@ -62,8 +60,7 @@ class RunningAgent : private Lifecycle::Steps {
   void StartHandlers();
   void StartBackend(TimePoint started);
   absl::Status StartPresence();
-  absl::Status StartDns();
-  absl::Status StartServer();
+  absl::Status StartListeners();
   void StartJoinLimit(bool is_extended = false);
 
   void OnEvent(const core::Event& event);
@@ -124,17 +121,15 @@ class RunningAgent : private Lifecycle::Steps {
   const Config& config_;
   Settings settings_;
   Loop loop_;
-  Handover handover_;  // descriptors to take over
-  Program program_;    // of a restart
+  const bool is_restart_;
+  Program program_;  // of a restart
   Trial trial_;
   api::ClusterData cluster_data_ = api::ClusterData::kInfer;  // of a restart
   std::string next_cluster_;                                  // of a restart
   runtime::Errands disk_;  // reads the files of the settings again
   member::Member member_;
-  HttpAccessKeeper http_access_;
   ReloadRecord reloads_;
   Config applied_ = config_;  // by the start or the last reload
-  size_t access_hash_ = HashAccessFiles(settings_.http);
   store::DatastoreUrl first_datastore_;
   // Concurrent requests of `muster doctor` share one examination of the files.
   std::vector<std::function<void(const ReloadRecord::Present&)>> examiners_;
@@ -145,8 +140,7 @@ class RunningAgent : private Lifecycle::Steps {
   std::unique_ptr<SelfReport> report_;
   std::unique_ptr<PresenceKeeper> presence_;
   std::unique_ptr<api::DriverBackend> backend_;
-  std::unique_ptr<DnsKeeper> dns_;  // null: off
-  std::unique_ptr<api::Server> server_;
+  Listeners listeners_;
   std::unique_ptr<Handlers> handlers_;
   Signals signals_;
   Lifecycle lifecycle_{this};

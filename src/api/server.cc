@@ -1,6 +1,7 @@
 #include "src/api/server.h"
 
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -9,12 +10,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/api/consul/api.h"
 #include "src/api/http/http_server.h"
 #include "src/api/http/listen.h"
 #include "src/api/http/long_places.h"
 #include "src/api/http/rights.h"
 #include "src/api/requests/service.h"
 #include "src/base/status_macros.h"
+#include "src/runtime/sockaddr.h"
 
 namespace muster::api {
 namespace {
@@ -38,7 +41,16 @@ Server::~Server() = default;
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options) {
   std::unique_ptr<Server> server(new Server(std::move(options)));
-  const absl::Status started = server->Listen();
+  const Address& consul_http = server->options_.consul_http;
+  // This closes a socket with another address first, because `http` may have moved to its port.
+  const int old_consul =
+      runtime::TakeOverSocket(server->options_.taken_over.consul, SOCK_STREAM, consul_http);
+  absl::Status started = server->Listen();
+  if (started.ok() && consul_http.is_set()) {
+    started = server->ServeConsul(old_consul);
+  } else if (old_consul >= 0) {
+    close(old_consul);
+  }
   if (started.ok()) return server;
   if (!server->listeners_.empty()) {
     // They must close on the loop. Then the server is deleted.
@@ -71,10 +83,13 @@ absl::Status Server::Listen() {
     urls_.push_back(scheme + http_address_.ToString());
   }
   if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    options_.limits = FitToDescriptors(options_.limits, files.rlim_cur, tcp_fd >= 0 ? 3 : 2);
+    const size_t listeners = (tcp_fd >= 0 ? 3 : 2) + (options_.consul_http.is_set() ? 1 : 0);
+    options_.limits = FitToDescriptors(options_.limits, files.rlim_cur, listeners);
   }
-  long_places_ = std::make_unique<LongPlaces>(
-      &options_.limits, [this](const Request& request) { return service_->WouldHold(request); });
+  long_places_ = std::make_unique<LongPlaces>(&options_.limits, [this](const Request& request) {
+    return request.dialect == Dialect::kConsul ? consul_->WouldHold(request)
+                                               : service_->WouldHold(request);
+  });
   service_ = std::make_unique<Service>(options_.backend, &options_.backend->events(),
                                        Addresses{urls_, read_listener_ ? read_path : ""},
                                        options_.limits, [this] { Arm(); });
@@ -105,6 +120,29 @@ absl::Status Server::Serve(int listen_fd, std::shared_ptr<const Certificate> cer
   return absl::OkStatus();
 }
 
+absl::Status Server::ServeConsul(int taken_over) {
+  uv_loop_t* const loop = options_.backend->loop();
+  Address bound;
+  MUSTER_ASSIGN_OR_RETURN(const int listen_fd,
+                          ListenTcp(options_.consul_http, &bound, taken_over, "--consul-http"));
+  consul_ = std::make_unique<consul::Api>(&service_->context(), options_.consul_datacenter);
+  const auto handle = std::bind_front(&consul::Api::HandleRequest, consul_.get());
+  MUSTER_ASSIGN_OR_RETURN(auto listener,
+                          HttpServer::Start(loop, listen_fd, &options_.limits, long_places_.get(),
+                                            handle, options_.access.certificate));
+  listener->set_dialect(Dialect::kConsul);
+  listeners_.push_back(std::move(listener));
+  each_turn_.Open(this, uv_prepare_init, loop);
+  uv_prepare_start(each_turn_.get(), [](uv_prepare_t* turn) {
+    static_cast<Server*>(turn->data)->consul_->PollChanges();
+  });
+  return absl::OkStatus();
+}
+
+std::vector<Dns::Check> Server::Examine() const {
+  return consul_ ? consul_->Examine(options_.consul_http) : std::vector<Dns::Check>();
+}
+
 void Server::Arm(int64_t at_least_ms) {
   const TimePoint next = service_->NextDeadline();
   if (next.is_never()) return timer_.Stop();
@@ -120,6 +158,7 @@ void Server::Arm(int64_t at_least_ms) {
 
 void Server::Close(std::function<void()> done) {
   timer_.Close();
+  each_turn_.Close();
   service_->Stop();
   unix_listener_->RemoveFile();
   if (read_listener_) read_listener_->RemoveFile();
@@ -133,9 +172,14 @@ void Server::Close(std::function<void()> done) {
 
 void Server::HandOver(std::function<void(const Sockets&)> done) {
   Sockets sockets;
-  sockets.unix_socket = listeners_[0]->StopAccepting();
-  if (options_.http.is_set()) sockets.http = listeners_[1]->StopAccepting();
-  if (read_listener_) sockets.read_socket = listeners_.back()->StopAccepting();
+  auto next = listeners_.begin();
+  sockets.unix_socket = (*next++)->StopAccepting();
+  if (options_.http.is_set()) sockets.http = (*next++)->StopAccepting();
+  if (read_listener_) sockets.read_socket = (*next++)->StopAccepting();
+  if (consul_) {
+    sockets.consul = (*next)->StopAccepting();
+    consul_->StopBlocking();
+  }
   service_->context().held.End();
   AfterTicks(service_->context(), kLastRequestTicks, [this, sockets, done = std::move(done)] {
     unix_listener_->KeepFile();
@@ -158,6 +202,7 @@ std::string Server::warning() const {
 void Server::SetAccess(const HttpAccess& access) {
   service_->context().access = access;
   if (options_.http.is_set()) listeners_[1]->set_certificate(access.certificate);
+  if (consul_) listeners_.back()->set_certificate(access.certificate);
 }
 
 void Server::UnlinkSockets() {

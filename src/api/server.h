@@ -1,5 +1,7 @@
 #pragma once
 
+#include <uv.h>
+
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -12,9 +14,14 @@
 #include "src/api/offer/backend.h"
 #include "src/api/offer/driver_backend.h"
 #include "src/base/address.h"
+#include "src/runtime/loop/handle.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::api {
+
+namespace consul {
+class Api;
+}  // namespace consul
 
 class HttpServer;
 class LongPlaces;
@@ -33,14 +40,17 @@ class Server {
     int unix_socket = -1;
     int http = -1;
     int read_socket = -1;
+    int consul = -1;
   };
   struct Options {
     DriverBackend* backend = nullptr;  // must outlive the server
     std::string socket_path;           // absolute; its folder must exist
     std::string socket_group;          // name or number; empty: only the agent's user has access
     Address http;                      // unset: no TCP
-    HttpAccess access;                 // for `http`
-    Limits limits;                     // lowered if the process may open too few files
+    Address consul_http;               // unset: no Consul catalog
+    std::string consul_datacenter;
+    HttpAccess access;  // for `http` and `consul_http`
+    Limits limits;      // lowered if the process may open too few files
     // Tells the agent to stop, after a leave that a client requested. Runs once, on the loop, but
     // not inside a callback of the driver. By then all clients have their answers, or
     // limits.leave_answer_for has passed. Does not run if the agent itself started the leave.
@@ -88,11 +98,14 @@ class Server {
   Address http_address() const { return http_address_; }
   // Not empty if the process may open too few files for all long connections.
   std::string warning() const;
+  // The rows of `muster doctor` about the Consul catalog, if it is on.
+  std::vector<Dns::Check> Examine() const;
 
  private:
   explicit Server(Options options);
   absl::Status Listen();
   absl::Status Serve(int listen_fd, std::shared_ptr<const Certificate> certificate);
+  absl::Status ServeConsul(int taken_over);
   void Arm(int64_t at_least_ms = 0);
 
   Options options_;
@@ -102,8 +115,11 @@ class Server {
   std::unique_ptr<UnixListener> read_listener_;  // for tunnels of browsers; never handed over
   std::unique_ptr<LongPlaces> long_places_;
   std::unique_ptr<Service> service_;
+  std::unique_ptr<consul::Api> consul_;  // null: off
   // After `service_`, so that they are destroyed first: the service must outlive its exchanges.
+  // In this order, without those that are off: unix socket, `http`, read socket, `consul_http`.
   std::vector<std::unique_ptr<HttpServer>> listeners_;
+  runtime::Handle<uv_prepare_t> each_turn_;         // only for the Consul catalog
   runtime::Timer timer_{options_.backend->loop()};  // calls the service
 };
 

@@ -68,7 +68,8 @@ _SMALL = (_below("src", "embed member model store/disk") +
 _COLD = _below("src", "agent api cli on_demand sim/report sim/run store/datastore store/sqlite")
 
 # The exceptions below those folders: they work for each event, member, query or request.
-_HOT = (_below("src", "agent/dns agent/events api/context api/http api/offer api/requests") +
+_HOT = (_below("src/agent", "dns events") +
+        _below("src/api", "consul context http offer requests") +
         _below("src/member", "model services"))
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these

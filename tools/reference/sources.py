@@ -40,8 +40,8 @@ def _help(program: str, command: str) -> str:
 
 
 def _sample_metrics(program: str) -> str:
-    """Runs an agent with DNS, a datastore and a service, so that all labels have a value."""
-    flags = [f"--bind={_ADDRESS}", f"--dns={_ADDRESS}:8600"]
+    """Runs an agent with all listeners, a datastore and a service, so that all labels appear."""
+    flags = [f"--bind={_ADDRESS}", f"--dns={_ADDRESS}:8600", f"--consul-http={_ADDRESS}:8500"]
     with (tempfile.TemporaryDirectory() as directory, contextlib.closing(
             agents.AgentHost(program, "n1", f"{directory}/data", flags)) as host):
         host.start()

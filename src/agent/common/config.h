@@ -44,6 +44,8 @@ struct Config : member::Config {
   std::string http_tokens;               // --http-tokens FILE
   std::string tls_cert;                  // --tls-cert FILE
   std::string tls_key;                   // --tls-key FILE
+  std::string consul_http;               // --consul-http HOST:PORT; not given: off
+  std::string consul_datacenter;         // --consul-datacenter NAME; not given: dc1
   std::string dns;                       // --dns IP:PORT; not given: off
   std::vector<std::string> dns_domains;  // --dns-domain NAME, repeated; not given: muster.internal
   std::string dns_ttl;                   // --dns-ttl DURATION; not given: 0s

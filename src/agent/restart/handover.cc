@@ -36,10 +36,15 @@ namespace {
 constexpr char kVariable[] = "MUSTER_HANDOVER";
 constexpr char kTrial[] = "trial";
 constexpr std::pair<const char*, int Handover::*> kDescriptors[] = {
-    {"lock", &Handover::lock},       {"udp", &Handover::udp},
-    {"tcp", &Handover::tcp},         {"api", &Handover::api},
-    {"http", &Handover::http},       {"dns-udp", &Handover::dns_udp},
-    {"dns-tcp", &Handover::dns_tcp}, {"api-read", &Handover::api_read}};
+    {"lock", &Handover::lock},
+    {"udp", &Handover::udp},
+    {"tcp", &Handover::tcp},
+    {"api", &Handover::api},
+    {"http", &Handover::http},
+    {"dns-udp", &Handover::dns_udp},
+    {"dns-tcp", &Handover::dns_tcp},
+    {"api-read", &Handover::api_read},
+    {"consul-http", &Handover::consul_http}};
 
 bool IsKnown(const std::string& name) {
   return std::any_of(std::begin(kDescriptors), std::end(kDescriptors),

@@ -27,6 +27,7 @@ struct Handover {
   int dns_udp = -1;
   int dns_tcp = -1;
   int api_read = -1;  // the unix socket for readers
+  int consul_http = -1;
   // Nothing is passed. The program only checks its settings, and exits (Trial).
   bool is_trial = false;
 
@@ -34,7 +35,7 @@ struct Handover {
   static Handover Take();
   // The variable with its name, for the environment of the next program.
   std::string ToVariable() const;
-  // What this program takes: "lock,udp,tcp,api,http,dns-udp,dns-tcp,api-read".
+  // What this program takes: "lock,udp,tcp,api,http,dns-udp,dns-tcp,api-read,consul-http".
   static std::string Names();
   // Without what is not in `names`, which another program takes.
   Handover Only(std::string_view names) const;

@@ -122,6 +122,16 @@ constexpr Option kOptions[] = {
      [](const Settings& s) { return s.http.certificate_file; }, Option::kInUse},
     {"--tls-key", "FILE", &Config::tls_key, "private key for --tls-cert",
      [](const Settings& s) { return s.http.key_file; }, Option::kInUse},
+    {"--consul-http", "HOST:PORT", &Config::consul_http,
+     "serve a read-only Consul catalog on this TCP address, such as 127.0.0.1:8500, with the same "
+     "access rules and TLS as --http; default: off",
+     [](const Settings& s) {
+       return s.http.consul_address.is_set() ? s.http.consul_address.ToString() : "";
+     },
+     Option::kInUse},
+    {"--consul-datacenter", "NAME", &Config::consul_datacenter,
+     "datacenter name that the Consul catalog reports; default: dc1",
+     [](const Settings& s) { return s.http.consul_datacenter; }, Option::kInUse},
     {"--dns", "IP:PORT", &Config::dns,
      "serve DNS for services and members on this loopback address, such as 127.0.0.1:8600; "
      "default: off",
@@ -209,7 +219,8 @@ Config EffectiveConfig(const Config& config, const Settings& settings) {
   const bool has_keys = access(settings.keys.file.c_str(), F_OK) == 0;
   full.key_file = has_keys || !settings.keys.is_default_file ? settings.keys.file : "";
   if (config.encryption.empty()) full.encryption = has_keys ? "on" : "off";
-  if (config.http.empty()) full.http_read.clear();
+  if (config.http.empty() && config.consul_http.empty()) full.http_read.clear();
+  if (config.consul_http.empty()) full.consul_datacenter.clear();
   if (config.dns.empty()) full.dns_ttl = full.dns_near_min = "";
   if (!config.dns.empty()) full.dns_domains = settings.dns.domains;
   return full;

@@ -225,7 +225,9 @@ std::vector<std::string> HttpAccessWarnings(const HttpSettings& settings,
     warnings.push_back(settings.tokens_file +
                        " contains no tokens, so no client can make changes over TCP");
   }
-  if (!access.tokens.empty() && access.certificate == nullptr && !settings.address.is_loopback()) {
+  const auto is_exposed = [](const Address& at) { return at.is_set() && !at.is_loopback(); };
+  if (!access.tokens.empty() && access.certificate == nullptr &&
+      (is_exposed(settings.address) || is_exposed(settings.consul_address))) {
     warnings.emplace_back(
         "tokens are sent unencrypted, so anyone on the network path can read and use them; add "
         "--tls-cert and --tls-key");

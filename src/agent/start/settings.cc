@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <iterator>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -39,6 +41,8 @@ constexpr Duration kDnsTtlMax = Duration::Seconds(24 * 3600);
 
 // The longest path that fits into a unix socket address.
 constexpr size_t kSocketPathBytesMax = 107;
+
+constexpr size_t kDatacenterBytesMax = 64;
 
 constexpr size_t kEventsMin = 1'000;
 constexpr size_t kEventsMax = 1'000'000;
@@ -208,9 +212,10 @@ absl::Status CheckHttpCompany(const Config& config) {
       {"--tls-cert", &config.tls_cert},
       {"--tls-key", &config.tls_key}};
   for (const auto& [flag, value] : options) {
-    if (value->empty() || !config.http.empty()) continue;
+    if (value->empty() || !config.http.empty() || !config.consul_http.empty()) continue;
     return member::UsageError(absl::StrCat(flag, " has no effect without --http"),
-                              "the API listens only on its Unix socket", "add --http IP:PORT")
+                              "the API listens only on its Unix socket",
+                              "add --http IP:PORT, or --consul-http IP:PORT")
         .WithSetting(flag);
   }
   if (config.tls_cert.empty() != config.tls_key.empty()) {
@@ -241,14 +246,55 @@ absl::StatusOr<std::vector<std::string>> ResolveHttpHosts(const Config& config) 
   return std::vector<std::string>(names.begin(), names.end());
 }
 
+absl::Status ResolveConsul(const Config& config, HttpSettings* settings) {
+  const std::string& name = config.consul_datacenter;
+  if (config.consul_http.empty()) {
+    if (name.empty()) return absl::OkStatus();
+    return member::UsageError("--consul-datacenter has no effect without --consul-http",
+                              "the Consul catalog is disabled", "add --consul-http 127.0.0.1:8500")
+        .WithSetting("--consul-datacenter");
+  }
+  MUSTER_ASSIGN_OR_RETURN(settings->consul_address,
+                          ParseListener("--consul-http", config.consul_http, "127.0.0.1:8500"));
+  const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
+  if (name.size() > kDatacenterBytesMax || !std::ranges::all_of(name, is_allowed)) {
+    return member::BadSetting("--consul-datacenter", name,
+                              absl::StrCat("it must consist of at most ", kDatacenterBytesMax,
+                                           " letters, digits, '-' or '_'"),
+                              "use the name that your Consul clients request, for example dc1");
+  }
+  if (!name.empty()) settings->consul_datacenter = absl::AsciiStrToLower(name);  // as Consul does
+  return absl::OkStatus();
+}
+
+absl::Status CheckConsulPort(const Settings& settings) {
+  const Address& own = settings.http.consul_address;
+  if (!own.is_set()) return absl::OkStatus();
+  const std::pair<const char*, Address> others[] = {{"--bind", settings.bind},
+                                                    {"--http", settings.http.address},
+                                                    {"--dns", settings.dns.address}};
+  for (const auto& [flag, other] : others) {
+    if (other.port() != own.port()) continue;
+    if (other != own && !other.is_unspecified() && !own.is_unspecified()) continue;
+    return member::BadSetting("--consul-http", own.ToString(),
+                              absl::StrCat(flag, " uses the same port"),
+                              "give the Consul catalog a port of its own, usually 8500");
+  }
+  return absl::OkStatus();
+}
+
 // From --http and the options that belong to it. Reads no files.
 absl::StatusOr<HttpSettings> ResolveHttp(const Config& config) {
   HttpSettings settings;
   MUSTER_RETURN_IF_ERROR(CheckHttpCompany(config));
   // These also apply to the unix socket.
   MUSTER_ASSIGN_OR_RETURN(settings.hosts, ResolveHttpHosts(config));
-  if (config.http.empty()) return settings;
-  MUSTER_ASSIGN_OR_RETURN(settings.address, ParseListener("--http", config.http, "127.0.0.1:7980"));
+  MUSTER_RETURN_IF_ERROR(ResolveConsul(config, &settings));
+  if (config.http.empty() && config.consul_http.empty()) return settings;
+  if (!config.http.empty()) {
+    MUSTER_ASSIGN_OR_RETURN(settings.address,
+                            ParseListener("--http", config.http, "127.0.0.1:7980"));
+  }
   MUSTER_ASSIGN_OR_RETURN(settings.free_reads, ParseFreeReads(config.http_read));
   settings.tokens_file = member::FromUserFolder(config.http_tokens);
   settings.certificate_file = member::FromUserFolder(config.tls_cert);
@@ -377,6 +423,7 @@ CheckedSettings CheckSettings(const Config& config, const member::HostFacts& hos
   checked.Take(member::ResolveKeys(config, settings.data_dir), &settings.keys);
   checked.Take(ResolveHttp(config), &settings.http);
   checked.Take(ResolveDns(config), &settings.dns);
+  checked.Note(CheckConsulPort(settings));
   checked.Note(ResolveLogging(config, &settings));
   checked.Note(ResolveCheckOutput(config, &settings));
   settings.handlers = ResolveHandlers(config.handlers, &checked.problems);

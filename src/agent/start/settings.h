@@ -34,6 +34,8 @@ struct HttpSettings {
   std::string certificate_file;  // empty: no TLS
   std::string key_file;
   std::vector<std::string> hosts = {};  // as in api::HttpAccess
+  Address consul_address = {};          // of the Consul catalog; unset: off
+  std::string consul_datacenter = "dc1";
 };
 
 // A checked Config with all defaults. All paths are absolute.

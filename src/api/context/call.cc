@@ -12,11 +12,6 @@
 namespace muster::api {
 namespace {
 
-struct Wait {
-  Duration longest;  // zero: the request does not wait
-  uint64_t index = 0;
-};
-
 absl::StatusOr<Wait> ParseWait(const RequestTarget& target, Duration wait_max) {
   constexpr char kBoth[] = "use both, for example wait=30s&index=17";
   const std::string* wait = target.Find("wait");
@@ -127,7 +122,11 @@ Outcome Call::InSteps(Step step) {
 Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
   const absl::StatusOr<Wait> wait = ParseWait(target_, context_.limits.wait_max);
   if (!wait.ok()) return wait.status();
-  if (wait->longest <= Duration::Zero() || !context_.topics.IsUpToDate(*topic, wait->index)) {
+  return Read(topic, *wait);
+}
+
+Outcome Call::Read(const std::shared_ptr<Topic>& topic, const Wait& wait) {
+  if (wait.longest <= Duration::Zero() || !context_.topics.IsUpToDate(*topic, wait.index)) {
     return ReadNow(topic);
   }
   // One change can wake all waiters, so each answer goes through the queue.
@@ -138,8 +137,8 @@ Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
       return is_final ? topic->latest()->ReplyTo(request()) : ReadNow(topic);
     });
   };
-  const TimePoint deadline = context_.backend.now() + wait->longest;
-  context_.waiters.Add(topic.get(), wait->index, deadline, exchange_, wake);
+  const TimePoint deadline = context_.backend.now() + wait.longest;
+  context_.waiters.Add(topic.get(), wait.index, deadline, exchange_, wake);
   context_.topics.Look(topic);
   return kLater;
 }

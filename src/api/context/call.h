@@ -64,6 +64,14 @@ struct OpenQueries {
   std::map<std::string_view, uint64_t> results;  // by the words of schema/queries.h
 };
 
+// The parameters of a blocking read.
+struct Wait {
+  Duration longest;  // zero: the request does not wait
+  uint64_t index = 0;
+};
+
+using ResultCounts = std::map<std::string_view, uint64_t>;
+
 // State that all request handlers share.
 struct Context : std::enable_shared_from_this<Context> {
   Context(Backend* backend_in, EventHub* hub_in, Addresses addresses_in, Limits limits_in);
@@ -102,6 +110,7 @@ struct Context : std::enable_shared_from_this<Context> {
   std::weak_ptr<Rosters> rosters;  // the topics of member lists own them
   LeaveProgress leave;
   EventCounts event_counts;
+  ResultCounts consul_requests;  // empty while the Consul catalog is off
   size_t checks_running = 0;
   size_t check_queries = 0;                    // of GET /v1/services/{name}/why
   size_t presence_calls = 0;                   // requests that wait for the datastore
@@ -174,6 +183,7 @@ class Call : public std::enable_shared_from_this<Call> {
   // Answers with the topic as it is now. With wait=30s&index=N it first waits until the topic is
   // not as it was at version N, but at most 30 s.
   Outcome Read(const std::shared_ptr<Topic>& topic);
+  Outcome Read(const std::shared_ptr<Topic>& topic, const Wait& wait);
   Outcome AnswerWith(std::shared_ptr<Stream> stream);
   // Runs `then` when the changes of this kind are on disk. If the disk fails, the answer warns.
   Outcome WhenSaved(Stored what, Step then);

@@ -20,11 +20,16 @@ bool IsIdle(const std::shared_ptr<Topic>& topic) { return topic.use_count() == 1
 
 }  // namespace
 
+uint64_t CatalogVersion(const Backend& backend) {
+  return backend.version() + backend.services()->version();
+}
+
 bool Topic::WasTheSameAt(uint64_t version) const {
   return std::ranges::binary_search(same_at_, version);
 }
 
 uint64_t Topics::VersionOf(Subject subject) const {
+  if (subject == Subject::kCatalog) return CatalogVersion(*backend_);
   return subject == Subject::kServices ? ServicesVersion(*backend_) : backend_->version();
 }
 
@@ -93,6 +98,12 @@ void Topics::LookAtAll(bool is_heartbeat) {
     if (IsIdle(topic)) continue;
     if (warns && topic->subject_ == Subject::kServices) waiters_->End(topic.get());
     Look(topic);
+  }
+}
+
+void Topics::EndWaits(Subject subject) {
+  for (const auto& [key, topic] : topics_) {
+    if (topic->subject_ == subject) waiters_->End(topic.get());
   }
 }
 

@@ -16,8 +16,11 @@
 
 namespace muster::api {
 
-// The list that a request reads. Each list has its own version counter.
-enum class Subject : uint8_t { kMembers, kServices };
+// The list that a request reads. Each list has its own version counter. The Consul catalog shows
+// both lists.
+enum class Subject : uint8_t { kMembers, kServices, kCatalog };
+
+uint64_t CatalogVersion(const Backend& backend);
 
 // The response cache entry for one path and query string. It records which versions of the member
 // or service list produced the content of the latest response, so that a blocking read (long poll)
@@ -84,6 +87,8 @@ class Topics {
   // `is_heartbeat` to wake those reads even if the warning is not new: a warning does not change
   // the list's version, so a client can miss one that appears between two requests.
   void LookAtAll(bool is_heartbeat);
+  // Ends the blocking reads of this list, as if they had timed out.
+  void EndWaits(Subject subject);
   void Clear();
   size_t size() const { return topics_.size(); }
 

@@ -23,6 +23,7 @@ constexpr std::ptrdiff_t kCommandRequestsMax = 4;
 
 // Its answer is small, and monitoring needs it most when the agent is busy.
 bool IsMonitoring(const Request& request) {
+  if (request.dialect != Dialect::kMuster) return false;
   return request.target.starts_with("/v1/health/") || request.target == "/metrics";
 }
 

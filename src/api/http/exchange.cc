@@ -1,5 +1,7 @@
 #include "src/api/http/exchange.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
@@ -57,6 +59,21 @@ Reply MakeError(const Error& error) {
   Reply reply = MakeReply(std::move(answer));
   reply.status = http.status;
   return reply;
+}
+
+Reply MakePlainError(int status, std::string line) {
+  std::ranges::replace_if(line, absl::ascii_iscntrl, ' ');
+  return {status, absl::Cord(line), "text/plain; charset=utf-8"};
+}
+
+Reply WithPlainError(Reply reply) {
+  if (reply.status < 400 || reply.content_type != Reply().content_type) return reply;
+  const auto error = ReadAnswer<ErrorAnswer>(std::string(reply.body)).value().error;
+  Reply plain =
+      MakePlainError(reply.status, error.message + (error.hint ? "; " + *error.hint : ""));
+  plain.retry_after = reply.retry_after;
+  plain.is_last = reply.is_last;
+  return plain;
 }
 
 bool IsEventSource(const Request& request) {

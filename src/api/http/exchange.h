@@ -27,6 +27,9 @@ enum class Caller : uint8_t {
 // That socket has the path of the other one, and this.
 inline constexpr char kReadOnlySuffix[] = ".read-only";
 
+// Which API a listener serves.
+enum class Dialect : uint8_t { kMuster, kConsul };
+
 // One complete request. Header fields that were not sent are empty.
 struct Request {
   Caller caller = Caller::kOwner;
@@ -45,6 +48,8 @@ struct Request {
   std::string timeout = {};  // Muster-Timeout
   std::string user_agent = {};
   std::optional<bool> retries = {};  // Muster-Retry: 1 or 0
+  Dialect dialect = Dialect::kMuster;
+  std::string consul_token = {};  // X-Consul-Token
 };
 
 // One complete answer. Empty header fields are not sent.
@@ -68,6 +73,10 @@ Reply MakeReply(Answer answer) {
 // The HTTP status follows from the error's kind: kNotFound gives 404.
 Reply MakeError(const Error& error);
 inline Reply MakeError(const absl::Status& status) { return MakeError(Error::Of(status)); }
+// An error as Consul's clients expect it: one line of plain text.
+Reply MakePlainError(int status, std::string line);
+// Converts a result of MakeError() to that form. Other replies are returned unchanged.
+Reply WithPlainError(Reply reply);
 
 // The EventSource of a browser connects again when its stream ends. After any status but 200, it
 // gives up for ever (WHATWG HTML, "Server-sent events"). So it gets errors that pass as a short

@@ -189,7 +189,9 @@ std::string HttpExchange::Header(const char* name) const {
   return value == nullptr ? "" : value;
 }
 
-MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version) {
+MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version, Dialect dialect) {
+  request_.dialect = dialect;
+  if (dialect == Dialect::kConsul) request_.consul_token = Header("X-Consul-Token");
   request_.method = method;
   request_.is_encrypted =
       MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_GNUTLS_SESSION) != nullptr;
@@ -385,7 +387,9 @@ MHD_Response* HttpExchange::NewResponse() {
 MHD_Result HttpExchange::Send() {
   hangup_.Close();
   if (is_large_) std::string().swap(request_.body);
-  reply_ = FitToEventSource(request_, *std::move(reply_));
+  const bool is_consul = request_.dialect == Dialect::kConsul;
+  reply_ = is_consul ? WithPlainError(*std::move(reply_))
+                     : FitToEventSource(request_, *std::move(reply_));
   MHD_Response* const response = NewResponse();
   if (response == nullptr) return MHD_NO;
   AddHeader(response, "Muster-Warning", warning_);
@@ -397,7 +401,11 @@ MHD_Result HttpExchange::Send() {
   AddHeader(response, "X-Content-Type-Options", "nosniff");
   AddHeader(response, "ETag", reply_->etag);
   AddHeader(response, "Allow", reply_->allow);
-  AddHeader(response, "Muster-Version", reply_->version);
+  AddHeader(response, is_consul ? "X-Consul-Index" : "Muster-Version", reply_->version);
+  if (is_consul) {
+    AddHeader(response, "X-Consul-KnownLeader", "true");
+    AddHeader(response, "X-Consul-LastContact", "0");
+  }
   AddHeader(response, "Retry-After", reply_->retry_after);
   AddHeader(response, "Content-Security-Policy", reply_->security_policy);
   if (close_after_ || reply_->is_last) {

@@ -40,7 +40,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
 
   // ---- For the server ----
   // The header is complete. If it is wrong, answers 400 and closes the connection.
-  MHD_Result Begin(std::string_view method, std::string_view version);
+  MHD_Result Begin(std::string_view method, std::string_view version, Dialect dialect);
   // Whether this further part makes the body larger than that of other requests may be.
   bool Outgrows(size_t size) const {
     return !is_large_ && !has_answer() && body_bytes_ + size > limits_->body_bytes_max;
@@ -51,6 +51,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   MHD_Result Receive(const char* data, size_t size);
   // Makes this the answer, and the last one of the connection.
   void Refuse(Reply reply);
+  void CloseAfterAnswer() { close_after_ = true; }
   // The request is complete. Passes it to `handle` unless it has an answer already. Then sends the
   // answer or waits for it.
   MHD_Result Finish(const std::function<void(std::shared_ptr<Exchange>)>& handle, bool is_long);

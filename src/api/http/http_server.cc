@@ -214,7 +214,7 @@ MHD_Result HttpServer::HandleAccess(MHD_Connection* connection, const char* meth
                                     const char* version, const char* data, size_t* size,
                                     Holder* holder) {
   HttpExchange& exchange = **holder;
-  if (exchange.request().method.empty()) return exchange.Begin(method, version);
+  if (exchange.request().method.empty()) return exchange.Begin(method, version, dialect_);
   if (*size > 0) {
     if (exchange.Outgrows(*size)) MakeRoom(exchange);
     const MHD_Result taken = exchange.Receive(data, *size);
@@ -240,6 +240,8 @@ MHD_Result HttpServer::HandleAccess(MHD_Connection* connection, const char* meth
       connections_.NoteHangup(client, [&exchange] { exchange.Abandon(); });
     });
   }
+  // During a restart, the client's next request then waits for the new program instead of failing.
+  if (dialect_ == Dialect::kConsul && !accepting_) exchange.CloseAfterAnswer();
   const MHD_Result result = exchange.Finish(handler_, client->stage == Stage::kLong);
   client->is_sending = exchange.has_answer();
   return result;

@@ -42,6 +42,7 @@ class HttpServer {
   void set_certificate(std::shared_ptr<const Certificate> certificate) {
     certificate_ = std::move(certificate);
   }
+  void set_dialect(Dialect dialect) { dialect_ = dialect; }
   // `check` gets a request whose body passes Limits::body_bytes_max. It returns true if the body
   // may be large. It can also refuse the request.
   using LargeBodyCheck = std::function<bool(const Request& request, std::optional<Reply>* refusal)>;
@@ -80,6 +81,7 @@ class HttpServer {
   uv_loop_t* loop_;
   const Limits* limits_;
   Handler handler_;
+  Dialect dialect_ = Dialect::kMuster;
   LargeBodyCheck may_be_large_;                     // null: no body may
   std::shared_ptr<const Certificate> certificate_;  // null: no TLS
   MHD_Daemon* daemon_ = nullptr;

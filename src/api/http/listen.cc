@@ -203,9 +203,10 @@ void UnixListener::RemoveFile() {
   path_.clear();
 }
 
-absl::StatusOr<int> ListenTcp(const Address& address, Address* bound, int taken_over) {
-  const auto failure = [&address](int error) {
-    return runtime::BindError("TCP", address, -error, "--http");
+absl::StatusOr<int> ListenTcp(const Address& address, Address* bound, int taken_over,
+                              const char* flag) {
+  const auto failure = [&address, flag](int error) {
+    return runtime::BindError("TCP", address, -error, flag);
   };
   taken_over = runtime::TakeOverSocket(taken_over, SOCK_STREAM, address);
   const bool v6 = !address.is_v4();

@@ -45,7 +45,8 @@ class UnixListener {
 
 // Opens a listening TCP socket. `*bound` gets its address with the real port. kAlreadyExists: the
 // port is in use. kInvalidArgument: this host does not have the address. kPermissionDenied: the
-// system does not permit the port. `taken_over` is as above.
-absl::StatusOr<int> ListenTcp(const Address& address, Address* bound, int taken_over = -1);
+// system does not permit the port. `taken_over` is as above. Errors name `flag`.
+absl::StatusOr<int> ListenTcp(const Address& address, Address* bound, int taken_over = -1,
+                              const char* flag = "--http");
 
 }  // namespace muster::api

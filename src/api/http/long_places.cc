@@ -38,6 +38,10 @@ std::string DescribeClient(const Address& source, pid_t process, size_t count) {
 bool IsLong(const Request& request) {
   const absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
   if (!target.ok() || target->path.size() < 2 || target->path[0] != "v1") return false;
+  if (request.dialect == Dialect::kConsul) {
+    const std::string* const index = target->Find("index");
+    return request.method != "PUT" && index != nullptr && !index->empty() && *index != "0";
+  }
   const std::string& subject = target->path[1];
   if (request.method == "PUT") return subject == "services" && target->Flag("hold").value_or(false);
   // The body is not parsed here, because the caller's permissions are not known yet.

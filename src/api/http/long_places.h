@@ -24,7 +24,7 @@ struct Peer {
 
 // Returns whether the request is long-lived, which means that the client controls its duration: an
 // event stream, a service registration that lasts as long as its connection (`hold`), a query, the
-// stream of incoming queries, or a request with `wait`.
+// stream of incoming queries, a request with `wait`, or a blocking query of a Consul client.
 bool IsLong(const Request& request);
 
 // Returns the number of open long-lived requests at which new ones from this caller are rejected.

@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
+#include "src/api/context/pieces.h"
 #include "src/api/context/roster.h"
 #include "src/api/http/long_text.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
-#include "src/api/requests/pieces.h"
 #include "src/base/hash.h"
 
 namespace muster::api {

@@ -421,11 +421,18 @@ void AddDns(const Dns::State& dns, Families* families) {
                   dns.tcp_connections);
 }
 
+void AddConsul(const ResultCounts& requests, Families* families) {
+  families->Counter("muster_consul_requests_total", "Requests to the Consul catalog, by result.");
+  for (const auto& [result, count] : requests) {
+    families->Add(count, {{"result", std::string(result)}});
+  }
+}
+
 }  // namespace
 
 std::string MetricsText(const Backend& backend, const EventCounts& events,
                         const Validity& certificate, const std::vector<LimitUse>& limits,
-                        const OpenQueries& queries) {
+                        const OpenQueries& queries, const ResultCounts& consul_requests) {
   const StatusView status = backend.status();
   Families families;
   AddAgent(backend, status, certificate, &families);
@@ -445,6 +452,7 @@ std::string MetricsText(const Backend& backend, const EventCounts& events,
     AddQueryAnswers(part->stats(), &families);
   AddLimits(limits, &families);
   if (backend.dns() != nullptr) AddDns(backend.dns()->state(), &families);
+  if (!consul_requests.empty()) AddConsul(consul_requests, &families);
   const Presence* presence = backend.presence();
   if (presence != nullptr && presence->status().state != store::PresenceStatus::State::kOff) {
     AddStore(backend, presence->status(), &families);

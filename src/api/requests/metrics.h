@@ -22,6 +22,6 @@ inline constexpr size_t kZoneLabelsMax = 64;
 // `muster_store_*` metrics.
 std::string MetricsText(const Backend& backend, const EventCounts& events,
                         const Validity& certificate, const std::vector<LimitUse>& limits = {},
-                        const OpenQueries& queries = {});
+                        const OpenQueries& queries = {}, const ResultCounts& consul_requests = {});
 
 }  // namespace muster::api

@@ -115,8 +115,9 @@ Outcome ShowReady(Context& context, Call&) {
 }
 
 Outcome ShowMetrics(Context& context, Call&) {
-  const std::string text = MetricsText(context.backend, context.event_counts, context.certificate(),
-                                       LimitUses(context), context.queries);
+  const std::string text =
+      MetricsText(context.backend, context.event_counts, context.certificate(), LimitUses(context),
+                  context.queries, context.consul_requests);
   return Reply{.body = absl::Cord(text), .content_type = kMetricsContentType};
 }
 

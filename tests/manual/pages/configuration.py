@@ -94,7 +94,7 @@ def finish(page):
         "http-hosts": '["web-2"]',
         "http-tokens": '"/etc/muster/t"', "tls-cert": '"/etc/muster/c"',
         "tls-key": '"/etc/muster/k"', "dns": '"127.0.0.1:7000"', "dns-domain": '["consul"]',
-        "dns-near-min": "2",
+        "dns-near-min": "2", "consul-http": '"127.0.0.1:8500"', "consul-datacenter": '"dc2"',
         "dns-ttl": '"5s"', "data-dir": '"/var/lib/muster/other"', "record-ttl": '"2h"',
         "datastore-file": '"/etc/muster/d"', "event-history": "2000",
         "event-history-bytes": '"2MiB"', "log-level": '"debug"', "log-format": '"json"',

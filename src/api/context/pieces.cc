@@ -1,4 +1,4 @@
-#include "src/api/requests/pieces.h"
+#include "src/api/context/pieces.h"
 
 #include <utility>
 
