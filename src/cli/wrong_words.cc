@@ -194,7 +194,11 @@ constexpr FlagHint kFlagHints[] = {
     {"iface", "use --bind with the IP address of that interface", "agent", kSerf},
     {"serf-lan-port", "use --bind IP:PORT", "agent", kConsul},
     {"encrypt|keyring-file", "use --key-file FILE, with one key per line", "agent", "keys.md"},
-    {"client|http-port|ui", "if it was enabled, use --http 127.0.0.1:7980", "agent", kConsul},
+    {"client|http-port",
+     "if it was enabled, use --http 127.0.0.1:7980, and --consul-http 127.0.0.1:8500 for Consul "
+     "clients",
+     "agent", kConsul},
+    {"ui", "if it was enabled, use --http 127.0.0.1:7980", "agent", kConsul},
     {"dns-port", "if it was enabled, use --dns 127.0.0.1:PORT", "agent", kConsul},
     {"alt-domain", "repeat --dns-domain for each domain, including consul", "agent", kConsul},
     {"https-port", "if it was enabled, use --http, --tls-cert and --tls-key", "agent", kConsul},

@@ -27,12 +27,15 @@ struct MigrationHints {
 
 constexpr MigrationHints kTopKeys[] = {
     {kSerfAndConsul, "node_name", "name", R"(write name = "web-1")"},
-    {kConsul, "datacenter", "cluster", R"(write cluster = "dc1", and run one for each datacenter)"},
+    {kConsul, "datacenter", "cluster",
+     R"(write cluster = "dc1", and run one for each datacenter; )"
+     "with 'consul-http', also set 'consul-datacenter'"},
     {kConsul, "locality", "zone", R"(write zone = "a")"},
     {kSerf, "bind", "bind", "write the same IP address and port in 'bind'"},
     {kConsul, "bind_addr serf_lan", "bind", "write the same IP address in 'bind'"},
     {kConsul, "ports addresses", "bind",
-     "write the same IP addresses in 'bind', 'http' and 'dns'; HTTPS also needs 'tls-cert'"},
+     "write the same IP addresses in 'bind', 'http', 'consul-http' and 'dns'; HTTPS also needs "
+     "'tls-cert'"},
     {kSerf, "advertise", "advertise", R"(write advertise = "10.0.0.7")"},
     {kConsul, "advertise_addr advertise_addr_ipv4 advertise_addr_ipv6", "advertise",
      R"(write advertise = "10.0.0.7")"},
@@ -57,7 +60,9 @@ constexpr MigrationHints kTopKeys[] = {
     {kConsul, "encrypt_verify_incoming encrypt_verify_outgoing", "encryption",
      R"(write encryption = "accept" only if both encrypt_verify keys are false)"},
     {kSerf, "rpc_addr", "http", R"(write http = "127.0.0.1:7980", or use the API socket)"},
-    {kConsul, "client_addr", "http", R"(write http = "127.0.0.1:7980" and dns = "127.0.0.1:8600")"},
+    {kConsul, "client_addr", "http",
+     R"(write http = "127.0.0.1:7980" and dns = "127.0.0.1:8600"; )"
+     R"(for Consul clients, add consul-http = "127.0.0.1:8500")"},
     {kConsul, "ui ui_config", "http", R"(write http = "127.0.0.1:7980" to serve the web UI)"},
     {kConsul, "unix_sockets", "socket-group", "set 'socket-group' only if a group had access"},
     {kSerf, "rpc_auth", "http-tokens",

@@ -102,7 +102,7 @@ std::optional<Rejection> ReadParameter(const std::string& key, const std::string
     }
     selection->is_near = true;
   }
-  if (key == "dc" && value != selection->datacenter) {
+  if (key == "dc" && value != selection->datacenter && selection->route->family != "agent") {
     return Invalid(absl::StrCat("No path to datacenter '", Redacted(value),
                                 "'; this agent serves only '", selection->datacenter,
                                 "', so change the client or the 'consul-datacenter' setting"),
