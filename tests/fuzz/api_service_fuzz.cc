@@ -1,5 +1,6 @@
 // All routes of the API, with a fake agent. The input is a request as text: "GET /v1/members", then
 // header fields, an empty line, and the body. The field "Caller" stands for the client's socket.
+// Each input also goes to the Consul catalog.
 
 #include <algorithm>
 #include <memory>
@@ -8,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/api/consul/api.h"
 #include "src/api/requests/service.h"
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
@@ -44,6 +46,7 @@ Request ReadRequest(std::string_view text) {
     if (name == "Accept") request.accept = value;
     if (name == "If-None-Match") request.if_none_match = value;
     if (name == "Last-Event-ID") request.last_event_id = value;
+    if (name == "X-Consul-Token") request.consul_token = value;
     if (name == "Caller") request.caller = CallerOf(value);
   }
   request.body = text;
@@ -116,10 +119,34 @@ void Try(std::string_view text) {
   harness.service.Stop();
 }
 
+void TryConsul(std::string_view text) {
+  ServiceHarness harness;
+  consul::Api catalog(&harness.service.context(), "dc1");
+  harness.backend.members[0].tags = {{"role", "\xc3"}};
+  harness.backend.directory.Add(harness.backend.self(), "web", 80).tags = {{"a", "\"\\"}};
+  const HostId other = harness.backend.AddMember("n2\xff\"\n").id;
+  harness.backend.directory.Add(other, "web", 80, ServiceStatus::kDown).reason = "\x1b\xff";
+  const auto exchange = std::make_shared<FakeExchange>("", "");
+  exchange->sent = ReadRequest(text);
+  catalog.HandleRequest(exchange);
+  harness.Settle();
+  harness.Advance(kLongerThanAnyWait);
+  MUSTER_CHECK(exchange->answers == 1);
+  const std::string body(exchange->answer->body);
+  if (exchange->status() == 200) {
+    MUSTER_CHECK(exchange->sent.caller != Caller::kRemote && ParseJson(body).ok());
+  } else {
+    MUSTER_CHECK(!body.empty() && IsHeaderValue(body));
+  }
+  harness.service.Stop();
+}
+
 }  // namespace
 }  // namespace muster::api
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  muster::api::Try(std::string_view(reinterpret_cast<const char*>(data), size));
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  muster::api::Try(text);
+  muster::api::TryConsul(text);
   return 0;
 }

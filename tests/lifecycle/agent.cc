@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "src/api/consul/api.h"
 #include "src/api/incidents/incidents.h"
 #include "src/api/incidents/summary.h"
 #include "src/api/schema/services.h"
@@ -232,6 +233,13 @@ class Agent::Run : public model::ServiceDirectory {
     MUSTER_CHECK(exchange->status() == 200);
     return std::string(exchange->answer->body);
   }
+  api::Json GetFromCatalog(const std::string& target) {
+    const auto exchange = std::make_shared<api::FakeExchange>("GET", target);
+    catalog_.HandleRequest(exchange);
+    Flush();
+    MUSTER_CHECK(exchange->status() == 200);
+    return exchange->body();
+  }
   Connection Hold(const std::string& target, const std::string& body) {
     return Send("PUT", target, body)->source == nullptr ? 0 : held_.size();
   }
@@ -392,6 +400,7 @@ class Agent::Run : public model::ServiceDirectory {
   api::FakeBackend backend_{{"0.1.0", "lan", now()}, this};
   api::EventHub hub_{&backend_};
   api::Service service_{&backend_, &hub_, api::Addresses{{"unix:/run/muster.sock"}}, {}, [] {}};
+  api::consul::Api catalog_{&service_.context(), "dc1"};
   std::vector<std::shared_ptr<api::FakeExchange>> held_;
 };
 
@@ -466,6 +475,25 @@ std::vector<Row> Agent::List(bool with_lost) {
                      static_cast<int>(each.crashes.value_or(0))});
   }
   return rows_;
+}
+
+std::map<InstanceId, bool> Agent::Catalog() {
+  std::map<InstanceId, bool> passes;
+  std::set<std::string> critical_nodes;
+  // The checks of a node precede the `service:` checks of its instances.
+  for (const api::Json& check : run_->GetFromCatalog("/v1/health/state/any")) {
+    const auto text = [&check](const char* key) { return check.at(key).get<std::string>(); };
+    const std::string node = text("Node"), id = text("ServiceID");
+    const bool is_passing = text("Status") == "passing";
+    if (id.empty()) {
+      if (!is_passing) critical_nodes.insert(node);
+      continue;
+    }
+    const InstanceId instance = InstanceAt(text("ServiceName"), node, id.substr(id.rfind('-') + 1));
+    passes.try_emplace(instance, true).first->second &=
+        is_passing && !critical_nodes.contains(node);
+  }
+  return passes;
 }
 
 std::vector<InstanceEvent> Agent::TakeEvents() {

@@ -89,6 +89,8 @@ class Agent {
   void Receive(int host, const Update& update, bool prefers_patch);
 
   std::vector<Row> List(bool with_lost);
+  // The instances in the Consul catalog, and whether each passes all its checks.
+  std::map<InstanceId, bool> Catalog();
   std::vector<InstanceEvent> TakeEvents();  // includes self.started
   const std::vector<Failure>& Failures();   // the incidents that are failures
   // The samples of the metrics muster_service_* that are not 0.

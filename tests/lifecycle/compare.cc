@@ -32,6 +32,7 @@ std::vector<std::string> Comparison::Run(bool is_thorough, bool has_seen_failure
   CompareIncidents(has_seen_failure);
   CompareDoctor();
   if (is_thorough) CompareMetrics();
+  if (is_thorough) CompareCatalog();
   return std::exchange(differences_, {});
 }
 
@@ -83,6 +84,22 @@ void Comparison::CompareList() {
     const bool is_due = expected.is_listed == Answer::kYes || expected.phase == "lost";
     Require(!is_due || listed.contains(id), id.ToString(), "must be listed");
   }
+}
+
+// The Consul catalog is the list without planned stops and members that have left. Only instances
+// that are up pass.
+void Comparison::CompareCatalog() {
+  std::map<InstanceId, bool> catalog = agent_->Catalog();
+  for (const Row& row : rows_) {
+    const bool is_stopping = row.status == "draining" && !row.reason.starts_with("maintenance");
+    if (is_stopping || row.phase == "stopped" || truth_->HasLeft(row.id.host)) continue;
+    const auto entry = catalog.extract(row.id);
+    const bool must_pass = row.status == "up";
+    Require(entry && entry.mapped() == must_pass, row.id.ToString(),
+            must_pass ? "must be passing in the catalog" : "must be critical in the catalog");
+  }
+  for (const auto& [id, passes] : catalog)
+    Require(false, id.ToString(), "must not be in the catalog");
 }
 
 // Handlers and client libraries see only the events, so replaying them must reproduce the list.

@@ -24,6 +24,7 @@ class Comparison {
   void Require(bool holds, const std::string& subject, const std::string& complaint);
   void CompareRow(const Row& row, const Expected& expected);
   void CompareList();
+  void CompareCatalog();
   void CompareEvents();
   void CompareIncidents(bool has_seen_failure);
   void CompareDoctor();

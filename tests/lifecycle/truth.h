@@ -85,6 +85,7 @@ class Truth {
   void SetMaintenance(const InstanceId& id, bool is_on);
 
   void SetMember(int host, MemberState state);
+  bool HasLeft(int host) const { return HostOf(host).state == MemberState::kLeft; }
   void AgentStopped(int host, Stop how);
   void AgentStarted(int host, bool have_applications_survived);
 

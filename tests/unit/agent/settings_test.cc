@@ -293,6 +293,18 @@ TEST(SettingsTest, HttpHosts) {
   ExpectRefusal("--http-hosts=a" + label, "--http-hosts");
 }
 
+TEST(SettingsTest, ConsulCatalog) {
+  const std::string on = "--consul-http=localhost:8500 ";
+  const Settings settings = Resolved(on + "--consul-datacenter=EU-1");
+  EXPECT_EQ(settings.http.consul_datacenter, "eu-1");
+  EXPECT_EQ(FixedDifferences(Resolved(""), settings),
+            (Strings{"consul-http", "consul-datacenter"}));
+  EXPECT_EQ(Resolved(on + "--http-read=token").http.free_reads, api::FreeReads::kNobody);
+  ExpectRefusal("--consul-datacenter=dc1", "without --consul-http");
+  ExpectRefusal(on + "--consul-datacenter=a.b", "'a.b'");
+  ExpectRefusal(on + "--http=0.0.0.0:8500", "--http uses the same port");
+}
+
 TEST(SettingsTest, Dns) {
   EXPECT_FALSE(Resolved("").dns.address.is_set());
   const Settings plain = Resolved("--dns=localhost:8600");
