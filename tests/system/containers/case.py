@@ -64,10 +64,10 @@ class ContainerTest(unittest.TestCase):
         """Runs the manual's block that contains this text."""
         return self.node.run(SUBSTITUTES + recipes.containing(PAGE, part))
 
-    def save(self, path: str) -> None:
+    def save(self, path: str, part: str = "") -> None:
         """Appends the manual's block to its file."""
         self.node.run(f"mkdir -p $(dirname {path}); cat >>{path}",
-                      recipes.for_file(PAGE, path).text + "\n")
+                      recipes.for_file(PAGE, path, part).text + "\n")
 
     def start_peer(self, flags: str = "") -> None:
         """Starts an agent at 10.0.1.11."""

@@ -30,8 +30,9 @@ class DockerTest(ContainerTest):
 
     @load_test
     def test_deployments_of_an_unchanged_image_fail_no_request(self):
-        for path in "/etc/muster/muster.toml", "/etc/dnsmasq.d/muster.conf", "deploy.sh":
-            self.save(path)
+        self.save("/etc/muster/muster.toml", "[[service]]")
+        self.save("/etc/dnsmasq.d/muster.conf")
+        self.save("deploy.sh")
         assert "10.0.1.12 " in self.type("sh deploy.sh")
         assert "on, key" in self.node.run("muster status")
         assert "10.0.1.11 " in self.node.run(
