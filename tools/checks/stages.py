@@ -65,6 +65,7 @@ _TAGGED = {
     "examples": "the JavaScript packages, and the examples for nginx, HAProxy and Serf",
     "metrics": "the metrics of an agent, and the alerts for Prometheus",
     "dns": "dig, nginx and resolvers find services by name (needs root)",
+    "consul": "the read-only Consul catalog, with vmagent as its client (needs root)",
     "balancers": "nginx, HAProxy, Traefik and Prometheus with the manual's recipes (needs root)",
     "stacks": "deployments and crashes of npm, nginx and scripts under muster run (needs root)",
     "clients": "the Python, Go and JavaScript clients with real agents (needs root)",
@@ -134,6 +135,8 @@ STAGES = {
                            Script("tests/system/run clients --conda")),
     "containers": Stage("the manual's recipes on real Docker and Kubernetes (needs root)",
                         Script("tests/system/run containers -n0")),
+    "conda-consul": Stage("the Consul catalog beside Consul, and with six clients (needs root)",
+                          Script("tests/system/run consul --conda -n2")),
     "power-cuts": Stage("100 power cuts on disks with slow flushes (needs root)", Bazel(
         targets="//tests/system:storage",
         command="test --test_env=TEST_CUTS=100 --test_filter=disk_loses_power")),
@@ -148,7 +151,7 @@ STAGES = {
 GROUPS = {
     "all": "lint build quick rest layers sanitized package manual supervisors editor",
     "release": "bench long-sweeps threads long-threads checked long-checked long-sanitized "
-               "packaged long-stacks long-clients conda python-servers conda-clients "
+               "packaged long-stacks long-clients conda python-servers conda-clients conda-consul "
                "containers power-cuts burst scale fuzz files bazel modules artifacts",
     "tidy": "lint clang-tidy editor",
 }
