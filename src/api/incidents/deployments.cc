@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/base/time.h"
+#include "src/model/service_reasons.h"
 
 namespace muster::api {
 namespace {
@@ -72,9 +73,30 @@ std::string JoinReasons(const std::string& first, const std::string& second) {
   return absl::StrCat(first, first.empty() || second.empty() ? "" : "; ", second);
 }
 
+bool Deployments::Stop::IsForMaintenance() const {
+  const model::ReasonKind drain = model::KindOfReason(instance.drain_reason);
+  return model::KindOfReason(reason) != model::ReasonKind::kRemoved &&
+         (drain == model::ReasonKind::kMaintenance || drain == model::ReasonKind::kHostMaintenance);
+}
+
+void Deployments::EndStop(const std::string& id, int64_t now_us) {
+  const auto stop = stops_.find(id);
+  if (stop != stops_.end() && !stop->second.end_us) stop->second.end_us = now_us;
+}
+
+void Deployments::EndStopsOfMember(const std::string& member_id, int64_t now_us) {
+  for (auto stop = stops_.lower_bound(member_id);
+       stop != stops_.end() && stop->first.starts_with(member_id); ++stop) {
+    EndStop(stop->first, now_us);
+  }
+}
+
 std::optional<Incident> Deployments::NoteStop(Stop stop) {
   const Instance& old = stop.instance;
-  if (HasStopped(old.id)) return std::nullopt;
+  if (const auto earlier = stops_.find(old.id); earlier != stops_.end()) {
+    if (stop.IsForMaintenance()) earlier->second.end_us.reset();
+    return std::nullopt;
+  }
   const auto up_since = up_since_us_.extract(old.id);
   if (const auto added = last_added_.extract(old.service)) {
     const Instance& successor = added.mapped();
@@ -103,7 +125,10 @@ std::optional<Incident> Deployments::NoteUp(const Instance& instance,
     if (has_old_stop && other != stops_.end() && now_us - other->second.at_us < kRestartMaxUs) {
       stop = other;
     }
-    if (stop == stops_.end()) last_added_[instance.service] = instance;
+    if (stop == stops_.end()) {
+      last_added_[instance.service] = instance;
+      EndStop(last_stopped_[instance.service], now_us);
+    }
   }
   if (stop == stops_.end()) {
     if (!drained || drained->tags == instance.tags) return std::nullopt;

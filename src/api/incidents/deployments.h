@@ -21,7 +21,7 @@ std::string JoinReasons(const std::string& first, const std::string& second);
 class Deployments {
  public:
   struct Instance {
-    std::string id;
+    std::string id;       // begins with the ID of its member
     std::string service;  // the same for all instances of one service on one member
     std::string label;    // such as "web:8080 on n1"
     StringMap tags;
@@ -32,6 +32,11 @@ class Deployments {
     Instance instance;
     int64_t at_us = 0;
     std::string reason;
+    // When the instance ran again, was replaced or was removed, if that completed no deployment.
+    std::optional<int64_t> end_us = {};
+
+    // Whether the instance is expected to return, so that the stop has a duration.
+    bool IsForMaintenance() const;
   };
 
   // Returns an incident if the instance has already been replaced. Otherwise, the stop is pending.
@@ -40,6 +45,10 @@ class Deployments {
   // the drain that ends now. `is_new`: it has not just returned from a drain or a failure.
   std::optional<Incident> NoteUp(const Instance& instance, const std::optional<Instance>& drained,
                                  bool is_new);
+
+  // These set `end_us` of the pending stops of an instance or a member. The stops remain pending.
+  void EndStop(const std::string& id, int64_t now_us);
+  void EndStopsOfMember(const std::string& member_id, int64_t now_us);
 
   bool HasStopped(const std::string& id) const { return stops_.contains(id); }
   // These return pending stops, oldest first, which will then be no part of a deployment.

@@ -94,7 +94,8 @@ class Finder {
   void NameFailedRelease(const EventAnswer& event, const StringMap& before);
   // The instance is not broken. `has_ended`: it has recovered or has been stopped.
   void EndInstanceFailure(const EventAnswer& event, bool has_ended);
-  void AddStops(const std::vector<Deployments::Stop>& stops);
+  // A stop for maintenance that has not ended gets the end `unfinished`.
+  void AddStops(const std::vector<Deployments::Stop>& stops, Incident::End unfinished);
   void AddDeployment(Incident incident);
   void TakeSelf(const EventAnswer& event, const std::string& type);
   void Fail(const EventAnswer& event, const std::string& what);
@@ -278,6 +279,7 @@ void Finder::EndAbsence(const EventAnswer& event) {
 
 void Finder::Leave(const EventAnswer& event) {
   present_.erase(event.member->id);
+  deployments_.EndStopsOfMember(event.member->id, now_us_);
   const char* const what = event.from == "failed" ? "was marked as left" : "left";
   BeginAbsence(event, event.reason == "replaced" ? "was replaced" : what, ExplainIncident(event));
 }
@@ -291,7 +293,7 @@ void Finder::Joined(const EventAnswer& event) {
 }
 
 void Finder::Started(const EventAnswer& event) {
-  AddStops(deployments_.TakeAllStops());
+  AddStops(deployments_.TakeAllStops(), Incident::End::kUnknown);
   // Nobody watched the members meanwhile.
   for (const auto& [id, trouble] : troubles_) {
     if (!trouble.failure) continue;
@@ -353,6 +355,7 @@ void Finder::TakeMember(const EventAnswer& event, const std::string& type) {
   } else if (type == "member.updated") {
     Add(event, "changed", "its address, tags or notes");
   } else if (type == "member.reaped") {
+    deployments_.EndStopsOfMember(event.member->id, now_us_);
     EndTrouble(event);
     Add(event, "was removed from the list", "it had failed or left before");
   } else if (type == "conflict") {
@@ -368,7 +371,7 @@ void Finder::TakeService(EventAnswer event) {
   const bool is_member_in_trouble = troubles_.contains(event.member->id);
   const std::string service = event.service->name + " on " + event.member->id;
   subjects_.try_emplace(program + event.member->name, event.member->name, event.service->name);
-  event.member->id.insert(0, program);
+  event.member->id += " " + program;
   event.member->name.insert(0, program);
   const std::string reason = event.reason.value_or("");
   // An older agent sends no phase.
@@ -377,6 +380,10 @@ void Finder::TakeService(EventAnswer event) {
   const model::ReasonKind kind = model::KindOfReason(reason);
   const auto trouble = troubles_.find(event.member->id);
   const bool is_failing = trouble != troubles_.end() && trouble->second.failure;
+  if (event.type == "service.draining" || phase == model::Phase::kBroken ||
+      kind == model::ReasonKind::kRemoved) {
+    deployments_.EndStop(event.member->id, now_us_);
+  }
   if (event.type == "service.up") {
     RecoverInstance(event, service);
   } else if (event.type == "service.draining") {
@@ -386,7 +393,7 @@ void Finder::TakeService(EventAnswer event) {
     drain.reason = reason;
   } else if (phase == model::Phase::kBroken) {
     const std::vector<Deployments::Stop> stops = deployments_.TakeStop(event.member->id);
-    AddStops(stops);
+    AddStops(stops, Incident::End::kNone);
     FailInstance(event, service);
     if (!stops.empty()) NameFailedRelease(event, stops[0].instance.tags);
   } else if (event.type == model::kInstanceChanged || phase == model::Phase::kStarting) {
@@ -440,16 +447,23 @@ void Finder::StopInstance(const EventAnswer& event, const std::string& service, 
   if (replacement) AddDeployment(*std::move(replacement));
 }
 
-void Finder::AddStops(const std::vector<Deployments::Stop>& stops) {
+void Finder::AddStops(const std::vector<Deployments::Stop>& stops, Incident::End unfinished) {
   const int64_t now_us = now_us_;
   for (const Deployments::Stop& stop : stops) {
     now_us_ = stop.at_us;
     const std::string& service = subjects_.at(stop.instance.label).second;
     const std::string why = JoinReasons(stop.instance.drain_reason, stop.reason);
-    Incident& incident =
-        found_[Find(absl::StrCat("stopped ", service, " ", why), now_us_, "stopped", why)];
+    const size_t index = Find(absl::StrCat("stopped ", service, " ", why), now_us_, "stopped", why);
+    Incident& incident = found_[index];
     incident.is_planned = true;
     AddOnce(stop.instance.label, &incident.members);
+    if (!stop.IsForMaintenance()) continue;
+    if (!stop.end_us) {
+      incident.end = unfinished;
+      AddOnce(stop.instance.label, &incident.missing);
+    } else if (incident.missing.empty()) {
+      End(index, *stop.end_us);
+    }
   }
   now_us_ = now_us;
 }
@@ -567,7 +581,7 @@ void Finder::Take(const EventAnswer& event) {
 }
 
 std::vector<Incident> Finder::Finish() {
-  AddStops(deployments_.TakeAllStops());
+  AddStops(deployments_.TakeAllStops(), Incident::End::kOpen);
   for (const auto& [id, trouble] : troubles_) {
     if (trouble.failure) continue;
     // This is how it is at this moment.

@@ -19,6 +19,11 @@ def history(host, arguments=""):
     return [" ".join(line.split()) for line in host.run(f"history {arguments}")[1].splitlines()]
 
 
+def since_now():
+    later = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=1)
+    return f"--since {later:%Y-%m-%dT%H:%M:%SZ}"
+
+
 def stop(process):
     process.terminate()
     assert process.wait(DEADLINE) == 0
@@ -79,6 +84,7 @@ class PlannedWorkTest(RackTest):
         stop(shop)
         self.wait_for_refused_check()
         assert "start the service" not in observer.says("why shop", 0, "it is in maintenance")
+        observer.says(f"history shop {since_now()}", 0, "so far", "stopped: maintenance: deploy")
         self.configure_shop("2")
         host.succeeds("reload")
         shop = checked.serve(host, 8080)
@@ -140,8 +146,7 @@ class PlannedWorkTest(RackTest):
                 host.says(f"history {name} -o jsonl", 0, f"service.{status}")
         until(lambda: [("FAILURE" in line, "so far" in line) for line in history(host)
                        if "went down" in line], [(True, True), (True, False)])
-        later = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=1)
-        since = f"--since {later:%Y-%m-%dT%H:%M:%SZ}"
+        since = since_now()
         for name in "", "db", "n1":
             assert "cache" not in host.says(f"history {name} {since}", 0, "db:1 on n1 went down")
         for name in "cache", "quiet":

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -142,11 +143,30 @@ TEST_F(DeploymentIncidents, AStopDuringMaintenanceKeepsTheOperatorsReason) {
   Stop(10, 80, "1");
   events_[0].reason = "maintenance: new disk";
   EXPECT_EQ(Found(),
-            "11: web:80 on n1 stopped (maintenance: new disk; "
+            "11+...: web:80 on n1 stopped (maintenance: new disk; "
             "the application stopped with exit code 0)\n");
   Change(15, 80, "2", "draining", "down");
   Change(20, 80, "2", "up", "draining");
   EXPECT_EQ(Found(), "10+10: web:80 on n1 restarted in 10s (maintenance: new disk; v=1 to v=2)\n");
+}
+
+TEST_F(DeploymentIncidents, AStopForMaintenanceEndsWhenTheInstanceRunsFailsOrIsGone) {
+  const std::function<void()> ends[] = {
+      [this] { Change(911, 80, "1", "draining", "down"); },
+      [this] { Change(911, 81, "1", "up", ""); },
+      [this] { ServiceAt(911, "down", "down", "n1", "the application failed with exit code 1"); },
+      [this] { ServiceAt(911, "down", "down", "n1", "it was removed"); },
+      [this] { At(911, "member.left", "n1"); },
+      [this] { At(911, "member.reaped", "n1"); }};
+  for (const auto& end : ends) {
+    events_.clear();
+    Stop(10, 80, "1");
+    events_[0].reason = "maintenance (all)";
+    At(20, "member.left", "n2");
+    EXPECT_TRUE(Found().starts_with("11+...: web:80 on n1 stopped")) << Found();
+    end();
+    EXPECT_TRUE(Found().starts_with("11+900: web:80 on n1 stopped")) << Found();
+  }
 }
 
 TEST_F(Incidents, ServicesThatFailTogetherHaveAnIncidentEach) {
