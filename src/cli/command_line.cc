@@ -366,7 +366,8 @@ std::vector<std::string> Parser::RepeatedFlags() const {
   return flags;
 }
 
-// If a setting has a value anyway, a similar variable probably belongs to the user's own script.
+// If a flag or the correct variable sets a setting, a similar variable probably belongs to the
+// user's own script. Call this before ApplyFile(), because a variable would override the file.
 std::vector<std::string> Parser::MisspelledVariables() const {
   std::set<std::string> known;
   std::vector<std::string> unset;
@@ -505,6 +506,7 @@ bool Parser::Accepts() {
 
 Parsed Parser::Parse() {
   if (std::optional<Failure> failure = EmptyValue()) return *failure;
+  std::vector<std::string> misspelled;
   try {
     app_.parse(Arguments());
     if (Selected()->program != nullptr) {
@@ -514,6 +516,7 @@ Parsed Parser::Parse() {
     global_.output.sudo = SudoFor(*Selected(), globals_, sources_);
     NoteFlags();
     ApplyEnvironment();
+    misspelled = MisspelledVariables();
     if (global_.timeout_given && !Selected()->keeps_signals && sources_.on_time_limit) {
       GlobalOptions limited = global_;
       limited.timeout += Selected()->overtime();
@@ -537,7 +540,7 @@ Parsed Parser::Parse() {
   }
   CommandLine line = {*Selected(), global_, RepeatedFlags()};
   // The agent's warnings go to its log.
-  std::ranges::copy(MisspelledVariables(),
+  std::ranges::copy(misspelled,
                     std::back_inserter(settings_ ? settings_->agent.warnings : line.warnings));
   return line;
 }

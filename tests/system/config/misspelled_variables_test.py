@@ -34,6 +34,13 @@ class MisspelledVariablesTest(RackTest):
         code, said = host.run("members")
         assert (code, suggestions(said)) == (0, {"MUSTER_TOKENFILE": "MUSTER_TOKEN_FILE"}), said
 
+    def test_a_variable_that_was_meant_to_override_the_config_file_gets_a_warning(self):
+        config = write(f"{self.rack.folder}/muster.toml", 'log-level = "info"\n')
+        host = self.rack.add(f"--config={config}")
+        host.environment["MUSTER_LOGLEVEL"] = "debug"
+        host.start()
+        until(lambda: suggestions(host.log()), {"MUSTER_LOGLEVEL": "MUSTER_LOG_LEVEL"})
+
     def test_the_variables_of_kubernetes_and_of_muster_get_no_warning(self):
         host = self.rack.add(f"--config={self.rack.folder}/muster.toml")
         host.environment |= {f"{name}_{suffix}": value for name in KUBERNETES_SERVICES
