@@ -1,11 +1,14 @@
 """How the Consul catalog shows each phase of an instance, and incomplete or stale lists."""
 
+import select
+
 from tests.harness.rack import RemovedRackTest
 from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
 from tests.system.consul.catalog import ENABLED
 from tests.system.consul.catalog import Catalog
 from tests.system.consul.catalog import listen
+from tests.system.consul.catalog import receive
 from tests.system.consul.catalog import register
 from tests.system.consul.catalog import run_idle
 
@@ -62,11 +65,14 @@ class LifecycleTest(RemovedRackTest):
         with listen(host):
             register(host, check="tcp", every="200ms")
             self.wait_for_critical()
+            query, = self.catalog.block("health/service/web")
             self.reader.drop("th dport 7946", "th sport 7946")
             until(lambda: len(self.reader.get("/v1/services").get("kept", [])), 1)
+            assert not select.select([query.sock], [], [], 0)[0], "the list has changed"
             self.wait_for_critical()
             assert self.catalog.request("health/service/web").headers["Muster-Warning"]
             host.kill()
+        assert "critical" in receive(query).text
         self.wait_for_critical("serfHealth", "service")
 
     def test_an_incomplete_list_is_an_error_instead_of_an_empty_list(self):
