@@ -18,7 +18,8 @@ std::string TakeLine(std::string_view* text) {
   return std::string(line);
 }
 
-// A space or a control character would let the client add to the HTTP request.
+// Hosts and paths must pass this test, because a space or a control character would let the API
+// client inject text into the health check's HTTP request.
 bool IsOneWord(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
 }
@@ -47,7 +48,8 @@ void Try(std::string_view input) {
   if (!target.ok()) return;
   MUSTER_CHECK(target->parts().size() <= CheckTarget::kListMax);
   for (const CheckTarget& part : target->parts()) CheckPart(part);
-  // The agent relies on RunsCommand() to reject commands from the API.
+  // RunsCommand() must agree with the parser, because the agent uses it to reject commands from the
+  // API.
   const auto commands =
       std::ranges::count(target->parts(), CheckTarget::Kind::kExec, &CheckTarget::kind);
   MUSTER_CHECK(RunsCommand(text) == (commands > 0));

@@ -26,7 +26,8 @@ Table MakeTable() {
   return table;
 }
 
-// Each query must increment one counter. A response must parse, fit, and echo the id and question.
+// Each query must increment exactly one outcome counter. A response must parse, echo the id and
+// question, and over UDP fit the client's buffer size.
 void Try(std::span<const uint8_t> bytes, Names::State state, Transport transport) {
   static Table table = MakeTable();
   static Bytes out(kMaxMessage);

@@ -20,7 +20,8 @@ std::vector<Instance> Instances() {
           {"web", "b", *Address::Parse("[fd00::2]:81")}};
 }
 
-// Each instance is accounted for, and no text of the response can add a command.
+// Each instance must get a server slot or be reported as lacking one, and no text of the response
+// may inject an HAProxy command.
 void TryServerState(const std::string& response) {
   const std::vector<Instance> instances = Instances();
   std::vector<HaproxyServer> slots = ReadSlots("web", response);

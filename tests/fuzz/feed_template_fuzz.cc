@@ -14,7 +14,8 @@
 namespace muster::cli {
 namespace {
 
-// CouldHaveMade() gives up after a number of steps, which larger texts can reach.
+// CouldHaveMade() must recognize a template's output only if neither exceeds this size, because
+// larger texts can reach its step limit.
 constexpr size_t kRecognizedBytesMax = 256;
 
 std::vector<Instance> Instances() {
@@ -31,14 +32,16 @@ void CheckFailure(const Failure& failure) {
 void TryTemplate(std::string_view text) {
   const Result<FeedTemplate> parsed = FeedTemplate::Parse("t", text);
   if (!parsed.ok()) return CheckFailure(parsed.failure());
-  parsed->CouldHaveMade(text);  // The existing output file can contain any text.
+  // This must not crash, because the existing output file can contain any text.
+  parsed->CouldHaveMade(text);
   for (std::vector<Instance> instances : {std::vector<Instance>(), Instances()}) {
     const Result<FeedTemplate::Rendering> output = parsed->Render(instances);
     if (!output.ok()) return CheckFailure(output.failure());
     if (text.size() <= kRecognizedBytesMax && output->text.size() <= kRecognizedBytesMax) {
       MUSTER_CHECK(parsed->CouldHaveMade(output->text));
     }
-    // Other hosts choose the tags. A value that could inject a directive counts as missing.
+    // Other hosts choose the tags, so a value that could inject a directive must render as if the
+    // tag were missing.
     for (Instance& each : instances) each.tags.emplace_back("unsafe", "1;\ninclude {{ip}}");
     const Result<FeedTemplate::Rendering> with_unsafe_tag = parsed->Render(instances);
     MUSTER_CHECK(with_unsafe_tag.ok() && with_unsafe_tag->text == output->text);

@@ -14,7 +14,8 @@
 namespace muster::member {
 namespace {
 
-// This is late enough that even the greatest age gives a time after 1970.
+// The Unix time at which the file was saved. MemberLine() subtracts the age of the member's state
+// (up to 68 years) from it, so it is in 2096 to keep the result after 1970.
 constexpr int64_t kSavedUs = 4'000'000'000'000'000;
 
 void Try(std::string_view line) {

@@ -1,5 +1,6 @@
 // The messages by which agents find out where their stored data come from after a cluster rename.
-// An accepted message must survive encoding, and extra words from a later version.
+// An accepted message must parse to the same fields after it is encoded again, and after a word is
+// appended, as a later version might do.
 
 #include <optional>
 #include <string>

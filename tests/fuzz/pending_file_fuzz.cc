@@ -29,7 +29,8 @@ const std::string& Folder() {
   return folder.path();
 }
 
-// Also deletes the file, because ext4 starts a disk write when an existing file is overwritten.
+// Reads the file, then deletes it to keep the fuzzer fast: ext4 starts a disk write when an
+// existing file is overwritten.
 JournalBatch Replay() {
   const PendingFile file(Folder());
   absl::StatusOr<JournalBatch> batch = file.Read(kLink.previous, kLastStored, kNow);

@@ -45,7 +45,8 @@ void CheckIsDamaged(const absl::Status& status) {
   MUSTER_CHECK(error.Is(errors::kDamaged) && !error.remedy.empty());
 }
 
-// The next save parses the text of each entry again.
+// Each accepted entry must keep valid JSON text, because the next save parses that text again to
+// preserve unknown fields.
 void TryServices(const NamedInput& input) {
   const StoredFile file(input.name, input.text);
   const absl::StatusOr<SavedServices> saved = ReadServices(Folder().path());
@@ -73,7 +74,8 @@ void TryServers(const NamedInput& input) {
   }
 }
 
-// A change log applies only to the list that it was written for, and only up to its last "end".
+// The reader must ignore a change log that was written for another list, and any lines after the
+// log's last "end".
 void TryChanges(std::string_view text) {
   const std::string line = HostId{1, 2}.ToHex();
   const StoredFile list("list", line + "\n");

@@ -34,7 +34,7 @@ class RetryTest(unittest.TestCase):
             self.assertEqual(timing.run("t", failing(0), limit=1), "result")
         self.assertEqual(printed.getvalue(), "")
 
-    def test_a_failure_without_a_stall_is_final(self) -> None:
+    def test_a_failure_is_not_retried_unless_the_machine_stalled_in_that_attempt(self) -> None:
         for stalls in ([1], [5, 0.9]):
             with stalls_of(*stalls), self.assertRaisesRegex(AssertionError, "^too late$"):
                 timing.run("t", failing(len(stalls)), limit=1)

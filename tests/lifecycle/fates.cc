@@ -379,7 +379,9 @@ class Player {
       if (IsHeld(app.way()) && app.is_running()) Register(&app);
       if (!IsHeld(app.way()) || app.connection != 0) std::erase(awaited, app.id);
     }
-    // The agent gives up on a holder when its port refuses connections, and after 10 s at most.
+    // The restarted agent waits for each application that registered with `hold` to reconnect. It
+    // marks the instance down once its port refuses connections, or after 10 s at the latest, so
+    // update the expected state after each of these two points.
     for (const int seconds : {3, 12}) {
       if (awaited.empty()) break;
       RunChecks();

@@ -64,7 +64,7 @@ class BurstsTest : public ::testing::Test {
   Audience audience_{&cluster_};
 };
 
-TEST_F(BurstsTest, ABurstOfFourHistorySharesArrivesWithinASecondInFewDatagrams) {
+TEST_F(BurstsTest, ABurstOfFourTimesTheSendersEventQuotaArrivesWithinASecondInFewDatagrams) {
   constexpr size_t kEvents = 4 * kDefaultShare;
   Add(4, kDefaultShare);
   Start();
@@ -116,7 +116,7 @@ TEST_F(BurstsTest, TheSenderResumesOnceAPausedMemberFailsAndThatMemberReportsAGa
   EXPECT_EQ(seen.events + seen.in_gaps, 5 * kShare);
 }
 
-TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToOneHistorySharePer10Seconds) {
+TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToItsEventQuotaEvery10Seconds) {
   Add(6);
   Start();
   cluster_.events().SetBehind(3, true);
@@ -153,7 +153,7 @@ TEST_F(BurstsTest, FiveBusySendersNeitherStarveAQuietOneNorEvictItsEvents) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(5)), "");
 }
 
-TEST_F(BurstsTest, A9SecondOutageCausesNoGapAtOneHistorySharePer10Seconds) {
+TEST_F(BurstsTest, A9SecondOutageLosesNoEventIfTheSenderUsesItsEventQuotaEvery10Seconds) {
   const int away = Add(4, kDefaultShare);
   Start();
   for (int tenth = 0; tenth < 220; ++tenth) {

@@ -109,7 +109,7 @@ TEST_F(QueryCheckerTest, EachMemberMustHaveOneResultBeforeTheQueryEndsOnce) {
   EXPECT_EQ(Broken(), "query-end");
 }
 
-TEST_F(QueryCheckerTest, TheNodeMustWakeAtTheTimeoutAndAfterTheLastResult) {
+TEST_F(QueryCheckerTest, ATimerSetLaterThanTheQueryTimeoutOrTheLastResultIsAViolation) {
   checker_.ObserveDeadline(kNow, kNow, number_, kUntil);
   EXPECT_EQ(Broken(), "");
   checker_.ObserveDeadline(kNow, kNow, number_, kUntil + Duration::Micros(1));

@@ -83,7 +83,8 @@ void ClusterState::ReadFiles() {
 void ClusterState::NoteChange(const FormerPeers& former_peers) {
   const std::string& former = member_.identity().former_cluster;
   if (note_.cluster.empty()) note_.cluster = former.empty() ? cluster_ : former;
-  // The operator's choice also applies if the host returns to its old name during a change.
+  // If the host returns to its old name during a change and the operator passed --cluster-data,
+  // treat that as a new change, so that the data is still kept or archived as requested.
   if (has_choice() && note_.cluster == cluster_ && !former.empty()) {
     note_ = {.cluster = former, .choice = note_.choice};
   }
@@ -96,8 +97,8 @@ void ClusterState::NoteChange(const FormerPeers& former_peers) {
   }
   if (note_.cluster != former || !note_.since.empty()) return;
   note_.since = model::FormatTime(runtime::UnixMicrosNow());
-  // An archive of the cluster that we leave is older than the data in use. It must not replace that
-  // data if the host returns to this name.
+  // Rename any existing archive of the cluster that we leave. It is older than the data in use, and
+  // must not replace that data if the host returns to this name.
   if (note_.restore != former) {
     if (const auto moved = shelf_.MakeRoom(former); !moved.ok()) {
       news_ = absl::StrCat("cannot rename an outdated archive: ", Error::Of(moved.status()).Line());
@@ -125,7 +126,8 @@ void ClusterState::NoteChange(const FormerPeers& former_peers) {
 }
 
 void ClusterState::Restore() {
-  // If the archive is gone, the previous process exited after it had exchanged the journals.
+  // Skip the exchange if the archive is gone: the previous process exchanged the journals, but
+  // exited before it recorded that.
   const absl::Status exchanged =
       shelf_.Has(note_.restore) ? shelf_.Exchange(note_.cluster, note_.restore) : absl::OkStatus();
   if (!exchanged.ok()) {
@@ -192,7 +194,9 @@ bool ClusterState::Classify(const core::events::Start& start, bool lacks_past) {
 }
 
 void ClusterState::NoteLastOld(const core::events::Start& start) {
-  // Events are filtered by time only if an older version changed the cluster name.
+  // All of our stored events are normally from the old cluster name. If an older version changed
+  // the name, it did not record `last_old`, so exclude the events sent after the time of the
+  // change.
   TimePoint changed_at = TimePoint::Never();
   const std::optional<int64_t> since = model::ParseTime(note_.since);
   if (since && member_.identity().former_cluster.empty() && note_.via.empty()) {

@@ -28,7 +28,8 @@ bool EventIdRange::Contains(const Sequence& id, const Sequence& newest) const {
   if (id.epoch == newest.epoch) return id.number >= first_number;
   // Versions before 0.12.0 count from 0, and any epoch that is not in `high_epochs` may be theirs.
   if (id.number < kEventsOfRunMax) return !high_epochs.contains(id.epoch);
-  // The stored events can also be from before the host got a new identity.
+  // Also accept an ID whose counter is near that of the last stored event. The host may have had
+  // another host ID then, and so have counted from a different `first_number`.
   const auto [low, high] = std::minmax(id.number, last_stored.number);
   if (id.epoch <= last_stored.epoch && high - low < kEventsOfRunMax) return true;
   return id.number >= first_number && id.number < first_number + kEventsOfRunMax;

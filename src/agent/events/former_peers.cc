@@ -34,7 +34,8 @@ FormerPeers::FormerPeers(member::Member* member, bool has_cluster_setting)
     identity.record.peers = std::move(peers);
     return;
   }
-  // A host writes no member file until it has a peer, so the file is from the previous cluster.
+  // Read the previous cluster's members from members.jsonl. The file still lists them, because the
+  // host does not overwrite it until it has a peer in the new cluster.
   members_ = member::ReadFormerMembers(member->folder().path(), peers).members;
   std::erase_if(members_, [this](const wire::Update& each) {
     return std::ranges::count(former_.removed, each.id.ToHex()) > 0;

@@ -32,7 +32,7 @@ Contact::Known OriginSurvey::KnownAs(const HostId& id) const {
 Contact OriginSurvey::ContactOf(const HostId& id, const std::string* reply) const {
   Contact contact{.id = id};
   if (reply == nullptr) return contact;
-  // Older versions reply that they do not know the request.
+  // A reply that does not parse comes from an older version, which does not know the request.
   const std::optional<member::OriginAnswer> answer = member::ParseOriginAnswer(*reply);
   contact.reply = answer ? Contact::Reply::kAnswer : Contact::Reply::kOlderVersion;
   if (answer) contact.answer = *answer;

@@ -51,7 +51,7 @@ bool IsNew(const Holder& holder, const Contact& contact, const std::set<HostId>&
   // If two lone hosts of different clusters connect and the other has archived first, archive too.
   if (contact.answer.stage == OriginStage::kArchived && !has_company) return false;
   if (contact.known == Known::kFormerPeer) {
-    // A former peer is also safe if its first peer under the new name was another former peer.
+    // Also accept a former peer if its first peer under the new name was another former peer.
     if (former_peers.contains(contact.answer.first_peer)) return true;
   } else if (contact.answer.had_values) {
     return false;
@@ -87,7 +87,8 @@ Verdict Decide(const Holder& holder, std::span<const Contact> contacts) {
     if (contact->reply == Reply::kAnswer) invited.push_back(contact->id);
     return true;
   };
-  // A new host can have joined through another new host.
+  // Repeat until no more hosts are accepted, because a new host can have joined through another
+  // one.
   while (std::erase_if(plain, accept) > 0) {
   }
   if (!plain.empty()) return {Action::kArchive, {plain[0]->id}};

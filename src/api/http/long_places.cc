@@ -76,8 +76,10 @@ void LongPlaces::Release(const Peer& peer) {
   if (--slots.all == 0) clients_.erase(client);
 }
 
-// Half of the reserve is only for held services. With 1,024 or more file descriptors, that is
-// enough for all services of a host.
+// Returns how many reserve slots (extra slots for when the regular ones are full) may be in use
+// before this request is rejected. Only a service registration with `hold`, which lasts as long as
+// its connection, may use the second half of them. With 1,024 or more file descriptors, that half
+// is enough for all services of a host.
 size_t LongPlaces::ReserveFor(const Peer& peer, const Request& request) const {
   const bool holds_service = request.method == "PUT";  // see IsLong
   if (holds_service) return limits_->long_reserve;

@@ -52,7 +52,8 @@ void LastList::Inherit(const std::vector<KeptInstance>& instances) {
   for (const KeptInstance& each : instances) {
     Record& record = kept_[KeyOf(each.instance)];
     static_cast<KeptInstance&>(record) = each;
-    // Aliases cannot be inferred, because it is unknown when these instances were last up.
+    // Keep the inherited aliases (other services that shared the address while the instance was
+    // up). Do not infer them again, because it is unknown when the instance was last up.
     record.needs_aliases = false;
   }
 }

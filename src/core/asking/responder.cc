@@ -56,7 +56,8 @@ void Responder::On(const HostId& from, const Request& request) {
   Lane* const lane = Take(key, request);
   if (lane == nullptr) return mailer_.Send(from, Progress{request.ref, Progress::kBusy});
   ReportIfComplete(key, lane);
-  // A complete request is not acknowledged, because most results are sent before it is repeated.
+  // Acknowledge only an incomplete request, to ask for its missing pieces. A complete one needs no
+  // acknowledgment, because its result is usually sent before the requester would retransmit.
   if (lane->stage == Stage::kReceiving) Respond(from, request.ref, *lane);
 }
 

@@ -82,7 +82,8 @@ void CatchUp::OnMatch(const HostId& peer) {
   std::erase_if(missing_, [&](const auto& each) { return each.second.holder == process; });
 
   if (!sync_.is_final && !sync_.met_at.is_never()) {
-    // An older agent cannot report whether it has finished its initial synchronization.
+    // An older agent cannot report whether it has finished its initial synchronization, so assume
+    // that it has once kDiscoveryTime has passed since we joined.
     const bool is_older = member->level() < wire::Level::kSixth && member->is_up();
     if (is_peer_complete || (is_older && turn_.now >= sync_.met_at + kDiscoveryTime)) {
       Finish();
@@ -109,8 +110,8 @@ void CatchUp::BeginList(const HostId& peer, bool is_first, bool is_peer_complete
                  DecodeMatches(view_.table(), peer, sync_.report_request, report)};
 }
 
-// Relayed matches are applied only here. An equal digest also ends an audit, but may predate the
-// peer's report.
+// Only this function records the peer's reported matches as our own. An equal digest also ends an
+// audit, but may predate the report, so it does not prove that we have those members' data.
 void CatchUp::FinishAudit() {
   const std::vector<HostId> relayed = std::exchange(audit_->relayed, {});
   OnMatch(audit_->peer.id);
@@ -159,7 +160,7 @@ bool CatchUp::Accepts(const HostId& peer) const {
 }
 
 ReportRequest CatchUp::RequestReport(const HostId& peer) {
-  // Agents up to 0.3.0 drop a message with an unknown field.
+  // Request no report from agents up to 0.3.0, because they drop a message with an unknown field.
   if (!sync_.has_timed_out || is_whole() || view_.LevelOf(peer) == wire::Level::kFirst) return {};
   uint64_t first = UINT64_MAX;
   for (const MemberView& member : view_.table().all()) {
@@ -191,11 +192,13 @@ TimePoint CatchUp::ask_at() const {
     return std::max(std::max(since, evidence_at_) + period * kPeriodsUntilAsk, asked_at_ + period);
   }
   if (is_current() && sync_.has_matched) {
-    // Retry slowly until the member list is synchronized: users wait for that anyway, and many
-    // peers do not know this member yet.
+    // Send only one request per probe period until the member list is synchronized. Faster requests
+    // would not help, because API clients wait for that list anyway, and many peers do not know
+    // this member yet.
     if (!proofs.list.is_whole) return asked_at_ + period;
     if (sync_.is_next_due) return turn_.now;
-    // Fast retries to dozens of peers would slow down a mass start.
+    // Wait half a probe period, because fast retries to dozens of peers would slow down the
+    // simultaneous start of many members.
     if (sync_.matched.size() >= kFastMatches) return std::max(progress_at_, asked_at_) + period / 2;
   }
   const int tries = is_current() ? std::min(unanswered_, 2 * kTriesPerPeer) : 0;

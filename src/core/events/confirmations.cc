@@ -16,7 +16,8 @@ void Confirmations::Count(const UserEvent& event) {
 }
 
 bool Confirmations::must_begin() const {
-  // A member that has just started may be about to join others.
+  // A member that has just started and has no peer may be about to join others, so it must not
+  // treat its events as confirmed yet.
   const bool may_be_joining = view_.others_up() == 0 && turn_.now < turn_.started + History::kYoung;
   return is_due_ && ask_at_.is_never() && left_.latest > goal_.latest && is_possible() &&
          !may_be_joining;

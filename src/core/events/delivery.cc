@@ -88,7 +88,8 @@ bool Delivery::WantLacking(const Source& source, const std::vector<Mark>& marks)
   bool is_news = false;
   for (const Mark& mark : marks) {
     if (LatestOf(mark.subject) >= mark.latest) continue;
-    // Other members will soon forget a sender that has been inactive for this long.
+    // Do not fetch events of a sender that has been inactive for longer than kMemory, because other
+    // members will soon forget it.
     const bool is_old = mark.sent_at < tools_.turn.now - kMemory;
     if (!mark.is_value && (only_values_ || is_old)) continue;
     const std::optional<Fork> fork = ForkOf(mark.subject);
@@ -114,8 +115,9 @@ void Delivery::OnNone(const Source& source, const None& none) {
   const std::optional<Sequence> lost = parts_.pulls.OnNone(source, none);
   if (!lost.has_value()) return;
   if (lost->is_set()) {
-    // The last refusal may have no time. If our mark had too early a time, other members would
-    // assume that the events predate their first start, and skip them without reporting a gap.
+    // Use the current time unless the last None reply covers all lost events. If our mark had too
+    // early a time, other members would assume that the events predate their first start, and skip
+    // them without reporting a gap.
     const TimePoint sent_by = none.lost >= *lost ? none.since : tools_.turn.now;
     PassOver(EventReport::Kind::kGap, none.subject, *lost, sent_by);
   } else if (const UserEventRef later = parts_.history.After(none.subject, latest)) {
@@ -160,13 +162,15 @@ void Delivery::PassOver(EventReport::Kind kind, const HostId& sender, const Sequ
   const Sequence latest = LatestOf(sender);
   EventReport report{.kind = kind, .sender = sender, .last = last, .sent_at = sent_at};
   if (kind == EventReport::Kind::kGap) {
-    // If we have no event from this sender, those of its earlier processes may be lost too.
+    // If we have no event from this sender, start the gap at 1-1, because the events of its earlier
+    // processes may be lost too.
     report.first = latest.is_set() ? latest.Next() : Sequence{1, 1};
     ++parts_.stats.lost;
   }
   tools_.Report(std::move(report));
-  // We were restored from a backup. Peers have higher sequence numbers from before the restore, and
-  // reject our events.
+  // Skipping our own events means that we were restored from a backup. Peers have higher sequence
+  // numbers from before the restore and reject the events that we have sent since, so record those
+  // as an abandoned branch.
   if (sender == tools_.turn.identity.id && parts_.outgoing.has_sent())
     parts_.branches.KeepBranch(sender, last.epoch);
   parts_.values.TakeHeldValues(sender, latest, last);

@@ -9,7 +9,8 @@
 namespace muster::core::events {
 namespace {
 
-// Eviction cannot be undone, so a member does not count if its record is missing or only from disk.
+// Returns false if the member's record is missing or only from disk, because its current version is
+// then unknown, and evicting removals cannot be undone.
 bool IsKnownToExpireRemovals(const MemberView& member) {
   return member.level() < wire::Level::kSixth && !member.has_left() && !member.is_nameless() &&
          !member.is_recalled();

@@ -65,8 +65,9 @@ absl::Status Publisher::Validate(Draft* draft) const {
   if (draft->payload.empty()) {
     const UserEventRef old = parts_.retained.Find(Retained::SubjectOf(draft->name, draft->key));
     if (old != nullptr && !old->is_removal()) return absl::OkStatus();
-    // Across a partition, the key may have an earlier value, which this removal must override. It
-    // would also override a later value from an older agent, whose versions are counters.
+    // Retain the removal although we have no value, to override an earlier value across a
+    // partition. Avoid that while an older agent is a member: its versions are counters, so the
+    // removal would override its later values too.
     if (parts_.values.keeps_removals() && parts_.retained.has_spare_removals())
       return absl::OkStatus();
     draft->is_retained = draft->is_early;

@@ -109,7 +109,7 @@ TEST_P(DeadNeighboursTest, PacketsForDeadHostsFillLessThanAQuarterOfTheSendBuffe
   EXPECT_EQ(senders_, std::vector(2, Host(1)));
 }
 
-TEST_P(DeadNeighboursTest, AHostThatReturnsGetsItsPacketsFromTheUsualAddress) {
+TEST_P(DeadNeighboursTest, PacketsQueuedForADeadHostArriveFromTheConfiguredSourceIpOnItsReturn) {
   AddHost(near_, 3);
   sender_.set_source(Host(3));
   Send(Host(10), 100);

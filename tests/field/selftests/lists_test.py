@@ -131,7 +131,7 @@ class ListsTest(ClusterTest):
         self.leave_and_fail(runs_again=False)
         self.assert_broken("3 left")
 
-    def test_a_member_that_left_may_fail_after_it_has_started_again(self) -> None:
+    def test_a_change_from_left_to_failed_is_no_violation_if_the_member_restarted(self) -> None:
         self.leave_and_fail(runs_again=True)
         self.assert_broken()
 

@@ -95,7 +95,7 @@ class GoRecipeTest(rack.RackTest):
         self.sh(f"sed -i 's/{version}/99/' {repository}/src/go/client.go")
         self.assertEqual(install(), "99")
 
-    def test_go_is_tested_without_an_agent_and_runs_on_one_machine(self) -> None:
+    def test_go_example_passes_its_unit_test_without_an_agent_and_runs_with_one(self) -> None:
         for name in ("prices/main.go", "shop/main.go"):
             self.write(name, recipes.for_file("go", name).text)
         self.write_go("shop/main_test.go", "net/http net/http/httptest net/url sync testing",

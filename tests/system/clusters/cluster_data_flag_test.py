@@ -148,7 +148,7 @@ class ClusterDataTest(MixedClusterCases, ClusterTest):
         host.says("status --check", 3, "events-of-mid.db")
         settle([prod], PROD)
 
-    def test_the_flag_applies_to_a_return_to_the_old_name(self):
+    def test_archive_and_keep_are_obeyed_when_a_host_returns_to_an_earlier_cluster_name(self):
         [host] = self.form("old", 1)
         rename(host, "new")
         tell(host, "old", "archive")

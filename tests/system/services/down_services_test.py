@@ -279,7 +279,7 @@ class DownServicesTest(RackTest):
         host.says("deregister p:9201", 0)
         assert host.request("PUT", "/v1/services/web:80").status == 200
 
-    def test_doctor_accepts_a_host_at_the_limit_if_all_instances_are_healthy(self) -> None:
+    def test_doctor_passes_with_the_maximum_of_64_local_services_if_all_are_healthy(self) -> None:
         host, = self.rack.start(1)
         for port in range(9201, 9265):
             host.get(f"/v1/services/p:{port}", "PUT", "{}")

@@ -200,7 +200,7 @@ TEST_F(QueryHandlersTest, OneHandlerStartsPerLoopIteration) {
   }
 }
 
-TEST_F(QueryHandlersTest, ASlowHandlerLeavesRoomForOtherNamesAndForEvents) {
+TEST_F(QueryHandlersTest, ConcurrencyLimitsKeepASlowHandlerFromBlockingOtherQueriesAndEvents) {
   Start({Shell("slow.*", kUntilGo), Shell("late", kUntilGo), Shell("quick", "true"),
          Shell("", "true", {"user"})});
   Flood("slow.a", 8);

@@ -100,7 +100,7 @@ TEST_F(LostZones, ALongerToleranceWidensTheWindowForAZoneLoss) {
   EXPECT_TRUE(Found().starts_with("zone ams: all 2 members failed at 07:37:30 UTC")) << Found();
 }
 
-TEST_F(LostZones, MembersThatHaveLeftDoNotCount) {
+TEST_F(LostZones, MembersThatHaveLeftDoNotChangeTheReportOfALostZone) {
   Fail("ams", {20, 22, 21});
   Add("ams", wire::State::kLeft, -100, wire::Reason::kLeft);
   Add("ams", wire::State::kLeft, 500, wire::Reason::kForced);

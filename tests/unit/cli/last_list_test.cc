@@ -116,7 +116,7 @@ TEST_F(LastListTest, AFlappingInstanceThatWasExcludedIsNotKept) {
   EXPECT_EQ(Listed("12"), "2");
 }
 
-TEST_F(LastListTest, AnAddressThatWasTakenOverIsDroppedForGood) {
+TEST_F(LastListTest, AnInstanceStaysUnlistedOnceAnotherServiceHasTakenOverItsAddress) {
   Up(0, "12");
   Up(100, "12");
   Up(101, "");

@@ -70,7 +70,7 @@ TEST(AddressBookTest, ALeaveOverridesUpdatesOfItsEpochAfterItsTombstoneExpires) 
   EXPECT_TRUE(book.Forgotten().empty()) << "nobody dials it";
 }
 
-TEST(AddressBookTest, AnExpiredLeaveStillAppliesAfterARestartWithoutListingTheMember) {
+TEST(AddressBookTest, AfterARestartAMemberWhoseLeaveExpiredStaysUnlistedDespiteFailureGossip) {
   PartHarness h;
   AddressBook book(&h.turn, h.view, {});
   book.OnExpired(Tombstone(h, LeaveOf(1)));

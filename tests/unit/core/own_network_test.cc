@@ -97,7 +97,7 @@ TEST_F(OwnNetworkTest, TwoOutagesMakeAHostUnstableButOneDoesNot) {
   EXPECT_FALSE(h_.network.IsSick()) << "now a bar would be late";
 }
 
-TEST_F(OwnNetworkTest, OutagesThatAreFarApartDoNotAddUp) {
+TEST_F(OwnNetworkTest, TwoOutages95SecondsApartDoNotMakeAHostUnstable) {
   Live(5, None);
   Live(95, All);
   Live(5, None);

@@ -48,7 +48,9 @@ void operator delete[](void* memory, size_t) noexcept { std::free(memory); }
 namespace muster::dns::testing {
 namespace {
 
-const Address kAnyPort = Address::V4(0x7f350002, 0);  // not the usual source address of loopback
+// 127.53.0.2, with a port that the kernel chooses. It differs from the default source address,
+// 127.0.0.1, so that the tests fail if the server does not respond from the queried address.
+const Address kAnyPort = Address::V4(0x7f350002, 0);
 
 Bytes WebQuery(size_t id = 7) { return QueryFor("web.service.muster.internal", ns_t_a, 0, id); }
 Bytes BigQuery(size_t id) { return QueryFor("big.service.muster.internal", ns_t_a, 65535, id); }
@@ -201,7 +203,8 @@ TEST_F(ServerTest, SlowAndPipeliningClientsAreServedConcurrently) {
   Client slow_writer = Connect(SOCK_STREAM);
   Client quick = Connect(SOCK_STREAM);
   constexpr size_t kQueries = 30;
-  const int small = 4096;  // accepted sockets inherit it
+  // Accepted sockets inherit this small send buffer, so the server's writes to `slow_reader` stall.
+  const int small = 4096;
   setsockopt(server_->sockets().tcp, SOL_SOCKET, SO_SNDBUF, &small, sizeof small);
   Client slow_reader = Connect(SOCK_STREAM);
   for (size_t id = 0; id < kQueries; ++id) slow_reader.Send(BigQuery(id));
@@ -251,7 +254,8 @@ TEST_F(ServerTest, ConnectionsAboveTheLimitWaitAndIdleOnesEnd) {
       first.EndWriting();
     }
     EXPECT_TRUE(first.Receive().empty());
-    if (limits.idle_ms != kLongMs) continue;  // a stall could time out the second client too
+    // With the short idle timeout, skip the second client, because a stall could time it out too.
+    if (limits.idle_ms != kLongMs) continue;
     EXPECT_EQ(Reply(second.Receive()).answers.size(), 3U);
   }
 }

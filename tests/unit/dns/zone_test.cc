@@ -212,7 +212,8 @@ TEST_F(ZoneTest, TheFullEdnsBufferSizeIsUsed) {
   EXPECT_FALSE(reply.is_cut);
   EXPECT_EQ(reply.answers.size(), 120U);
   EXPECT_EQ(reply.additions.size(), 120U);
-  EXPECT_EQ(Ask("web.service", ns_t_a, 1).answers.size(), 28U);  // less than 512 counts as 512
+  // An EDNS buffer size below 512 bytes is raised to 512.
+  EXPECT_EQ(Ask("web.service", ns_t_a, 1).answers.size(), 28U);
   table_.services["web"] = Table::Many(5000);
   EXPECT_EQ(Ask("web.service", ns_t_a, 65535).bytes.size(), 65496U);  // a datagram holds 65,507
 }
@@ -275,7 +276,8 @@ TEST_F(ZoneTest, ADottedServiceNameTakesPrecedenceOverATag) {
   EXPECT_EQ(Outcome("primary.web.service"), "10.0.0.9");
   EXPECT_EQ(Outcome("_primary.web._tcp.service"), "10.0.0.9");
   EXPECT_EQ(Outcome("v1.2.primary.web.service"), "10.0.0.8");
-  table_.services["primary.web"].clear();  // its clients must not reach another service
+  // A service without instances must not fall back to the tag, or its clients would reach "web".
+  table_.services["primary.web"].clear();
   EXPECT_EQ(Outcome("primary.web.service"), "missing");
 }
 
@@ -450,9 +452,11 @@ TEST_F(ZoneTest, MalformedAndUnsupportedQueriesGetTheRightResponseCode) {
     EXPECT_EQ(reply.edns_flags, 0U) << what;
     EXPECT_EQ(reply.answers.size(), code == ns_r_noerror ? 2U : 0U) << what;
   }
-  EXPECT_EQ(Send(with(opt + 7, 0xff)).edns_flags, 0x8000U);  // only DO is repeated
-  EXPECT_EQ(Send(with(3, 0x70)).flags, 0x8590U);             // CD, but neither Z nor AD
-  EXPECT_EQ(Respond(with(2, 0x81)), 0U);                     // an answer
+  // A response echoes only DO of the EDNS flags, and the header flag CD but neither Z nor AD.
+  EXPECT_EQ(Send(with(opt + 7, 0xff)).edns_flags, 0x8000U);
+  EXPECT_EQ(Send(with(3, 0x70)).flags, 0x8590U);
+  // A message that is itself a response (QR is set) gets no response.
+  EXPECT_EQ(Respond(with(2, 0x81)), 0U);
   for (size_t size = 0; size < good.size(); ++size) {
     const Bytes start(good.begin(), good.begin() + static_cast<std::ptrdiff_t>(size));
     EXPECT_TRUE(size < 12 ? Respond(start) == 0 : Send(start).code == ns_r_formerr) << size;
@@ -478,7 +482,9 @@ TEST_F(ZoneTest, EachTruncatedAnswerParsesFillsItsBufferAndHasOnlyCorrectRecords
   Rng rng(1);
   for (int round = 0; round < 300; ++round) {
     SCOPED_TRACE(round);
-    const bool is_large = round % 20 == 0;  // too large for compression pointers to reach
+    // Every 20th round allows responses above 16 KiB, to test names at offsets that a 14-bit
+    // compression pointer cannot express.
+    const bool is_large = round % 20 == 0;
     std::vector<Instance>& web = table_.services["web"] = {};
     std::set<std::string> ips;
     std::set<Address> servers;
@@ -497,7 +503,8 @@ TEST_F(ZoneTest, EachTruncatedAnswerParsesFillsItsBufferAndHasOnlyCorrectRecords
       EXPECT_LE(reply.bytes.size(), size);
       EXPECT_EQ(reply.is_cut,
                 reply.answers.size() != (type == ns_t_srv ? servers.size() : ips.size()));
-      // At the 16 KiB limit of compression pointers, one more record would enlarge all addresses.
+      // A truncated response may leave space unused at the 16 KiB limit of compression pointers,
+      // because one more SRV record would enlarge all address records.
       const bool is_at_the_edge = size > 16'384 && reply.bytes.size() < 24'000;
       EXPECT_TRUE(!reply.is_cut || is_at_the_edge || reply.bytes.size() + 210 > size);
       std::set<std::string> targets;
