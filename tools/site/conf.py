@@ -1,9 +1,13 @@
 """The Sphinx configuration of the HTML manual. `build` runs it."""
 
+import gc
 import re
 from typing import Any
 
 from pygments.lexers.special import TextLexer
+
+# Sphinx keeps most of its objects, so collecting garbage only costs time.
+gc.disable()
 
 project = "Muster"
 root_doc = "README"
