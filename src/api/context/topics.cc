@@ -114,18 +114,18 @@ void Topics::ScheduleCleanup(Topic& topic) {
 }
 
 void Topics::DropOldest() {
-  std::vector<decltype(topics_)::iterator> idle;
+  // Each size is read only once, because a topic's share of a snapshot grows as others are dropped.
+  std::vector<std::pair<decltype(topics_)::iterator, size_t>> idle;
   size_t bytes = 0;
   for (auto each = topics_.begin(); each != topics_.end(); ++each) {
     if (!IsIdle(each->second)) continue;
-    idle.push_back(each);
-    bytes += BytesOf(*each->second);
+    bytes += idle.emplace_back(each, BytesOf(*each->second)).second;
   }
   if (bytes <= kIdleBytesMax) return;
-  std::ranges::sort(idle, {}, [](const auto& each) { return each->second->used_; });
+  std::ranges::sort(idle, {}, [](const auto& each) { return each.first->second->used_; });
   for (size_t i = 0; bytes > kIdleBytesMax / 2; ++i) {
-    bytes -= BytesOf(*idle[i]->second);
-    topics_.erase(idle[i]);
+    bytes -= idle[i].second;
+    topics_.erase(idle[i].first);
   }
 }
 

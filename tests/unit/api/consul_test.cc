@@ -179,6 +179,23 @@ TEST_F(ConsulCatalog, ASnapshotIsBuiltInStepsAndCompletesDuringChanges) {
   EXPECT_EQ(build()->nodes().nodes, first->nodes().nodes) << "unchanged nodes are shared";
 }
 
+TEST_F(ConsulCatalog, TheCacheDropsResponsesThatShareALargeSnapshot) {
+  struct Sharer : Editor {
+    explicit Sharer(const Topics* all) : topics(all) {}
+    std::shared_ptr<Edition> Current(const Request*) override { return nullptr; }
+    size_t bytes() const override { return 3 * Topics::kIdleBytesMax / topics->size(); }
+    const Topics* topics;
+  };
+  Topics& topics = service.context().topics;
+  const auto add = [&topics](const char* key) {
+    return topics.Find(key, Subject::kCatalog, [&] { return std::make_unique<Sharer>(&topics); });
+  };
+  std::vector in_use = {add("a"), add("b")};
+  in_use.clear();
+  add("c");
+  EXPECT_EQ(topics.size(), 1u);
+}
+
 TEST_F(ConsulCatalog, RejectionsNameTheAlternative) {
   const std::tuple<const char*, const char*, int, const char*> cases[] = {
       {"PUT", "agent/service/register", 501, "'muster run'"},
@@ -215,7 +232,7 @@ TEST_F(ConsulCatalog, AcceptsTokensAndNeverShowsThem) {
   EXPECT_EQ(Ask("agent/self", "GET", token)->status(), 200);
   EXPECT_EQ(Ask("agent/self?token=" + token)->status(), 200);
   for (const char* const path : {"acl/info/", "other/", "kv/a?token=", "agent/self?token=x",
-                                 "agent/self?token=%x", "agent/self?dc=dc1?token="}) {
+                                 "agent/self?token=%x", "catalog/nodes?dc=dc1?token="}) {
     EXPECT_GE(Ask(path + token, "GET", token)->status(), 400) << path;
   }
   EXPECT_FALSE(absl::StrContains(Doctor(), token)) << Doctor();
