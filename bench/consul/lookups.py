@@ -7,18 +7,22 @@ import re
 import statistics
 import subprocess
 import tempfile
+import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
 
 from bench.dns.queries import spread
-from hosts import DNS_PORT, DOMAIN, PORT, SERVICE, Host, Subject, Table, wait_until
+from hosts import DNS_PORT, DOMAIN, PORT, SERVICE, ConsulHost, Host, Subject, Table, wait_until
 from tests.harness import unpacked
 from tests.harness.agents import DEADLINE, Failure
 
 INSTANCES = 10
 CONNECTIONS, DNS_QUERIES = 8, 20  # in use at the same time
 ROUNDS, SECONDS = 3, 3
+CATALOG_ROUNDS, CATALOG_SECONDS = 7, 1
 NAME = f"{SERVICE}.service.{DOMAIN}"
 DNS = "DNS"
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Clients:
@@ -41,9 +45,8 @@ class Clients:
         lists = [records.splitlines(), *(host.hosts_in(json.loads(body)) for body in bodies)]
         return all(len(each) == INSTANCES for each in lists)
 
-    def http_rate(self, host: Host, parameter: str) -> float:
-        url = f"http://{host.ip}:{host.HTTP_PORT}{host.query_path(SERVICE)}{parameter}"
-        output = self.run("wrk", "-t1", f"-c{CONNECTIONS}", f"-d{SECONDS}", url)
+    def http_rate(self, url: str, seconds: int = SECONDS) -> float:
+        output = self.run("wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}", url)
         rate = re.search(r"Requests/sec: +([1-9]\d*)", output)
         if not rate or "Non-2xx" in output or "Socket errors" in output:
             raise Failure(f"not all requests for {url} have succeeded:\n{output}")
@@ -67,28 +70,56 @@ def start(host: Host, clients: Clients) -> None:
     wait_until([host], clients.get_all_instances, f"{INSTANCES} instances over HTTP and DNS")
 
 
-def compare(subjects: list[Subject], roots: list[str]) -> Table:
+@contextlib.contextmanager
+def started(subjects: list[Subject], roots: list[str],
+            has_catalog: bool = False) -> Iterator[tuple[Clients, Host, Host]]:
     """`subjects` are Muster and Consul, and `roots` are the directories of unpacked packages."""
-    rates: dict[tuple[Host, str], list[float]] = collections.defaultdict(list)
     with contextlib.ExitStack() as stack:
         def new_directory() -> str:
             return stack.enter_context(tempfile.TemporaryDirectory(prefix="muster-consul-"))
 
         clients = Clients(roots, new_directory())
         muster, consul = (each.kind(each.program, new_directory(), 1, 1) for each in subjects)
+        if has_catalog:
+            muster.flags.append(f"--consul-http={muster.ip}:{ConsulHost.HTTP_PORT}")
         for host in muster, consul:
             stack.callback(host.close)
             start(host, clients)
+        yield clients, muster, consul
+
+
+def headings(subjects: list[Subject]) -> list[str]:
+    return ["lookups a second, min / median / max", *(each.title for each in subjects), "ratio"]
+
+
+def row(title: str, ours: list[float], theirs: list[float]) -> list[str]:
+    ratio = statistics.median(ours) / statistics.median(theirs)
+    return [title, spread(ours, ",.0f"), spread(theirs, ",.0f"), f"{ratio:.1f}"]
+
+
+def compare(subjects: list[Subject], roots: list[str]) -> Table:
+    rates: dict[tuple[Host, str], list[float]] = collections.defaultdict(list)
+    with started(subjects, roots) as (clients, muster, consul):
         for host in [muster, consul] * ROUNDS:
+            url = f"http://{host.ip}:{host.HTTP_PORT}{host.query_path(SERVICE)}"
             for mode, parameter in host.LOOKUP_MODES.items():
-                rates[host, mode].append(clients.http_rate(host, parameter))
+                rates[host, mode].append(clients.http_rate(url + parameter))
             rates[host, DNS].append(clients.dns_rate(host))
-
-    def row(title: str, ours: list[float], theirs: list[float]) -> list[str]:
-        ratio = statistics.median(ours) / statistics.median(theirs)
-        return [title, spread(ours, ",.0f"), spread(theirs, ",.0f"), f"{ratio:.1f}"]
-
-    return [["lookups a second, min / median / max", *(each.title for each in subjects), "ratio"],
+    return [headings(subjects),
             *(row(f"HTTP, Consul with `{mode}` reads", rates[muster, "default"],
                   rates[consul, mode]) for mode in consul.LOOKUP_MODES),
             row(DNS, rates[muster, DNS], rates[consul, DNS])]
+
+
+def compare_catalogs(subjects: list[Subject], roots: list[str]) -> Table:
+    """Both programs get the same request of Consul's API."""
+    rates: dict[Host, list[float]] = collections.defaultdict(list)
+    with started(subjects, roots, has_catalog=True) as (clients, muster, consul):
+        path = consul.query_path(SERVICE) + consul.READ_MODES["stale"]
+        for host in [muster, consul] * CATALOG_ROUNDS:
+            url = f"http://{host.ip}:{consul.HTTP_PORT}{path}"
+            rates[host].append(clients.http_rate(url, CATALOG_SECONDS))
+            with DIRECT.open(url, timeout=DEADLINE) as response:
+                if len(json.load(response)) != INSTANCES:
+                    raise Failure(f"{url} does not list {INSTANCES} instances")
+    return [headings(subjects), row(f"`{path}`", rates[muster], rates[consul])]
