@@ -13,6 +13,7 @@ from . import _uwsgi
 
 STALL_CHECK_INTERVAL = 10.0
 STALL_CHECKS = 6
+JOIN_TIMEOUT = 1.0  # A handler may still be running.
 
 
 def threads_are_green() -> bool:
@@ -72,43 +73,70 @@ class Flag:
             self._wakers.remove(wake)
 
 
-def _run_and_free_hub(target: Callable[[], object]) -> None:
-    try:
-        target()
-    finally:
-        if threads_are_green():
-            sys.modules["gevent"].get_hub().destroy()  # Its descriptors would outlive the thread.
+class NativeThread:
+    """A native thread under gevent. greenlet 2 can crash if it runs while Python exits."""
+
+    def __init__(self, target: Callable[[], object]) -> None:
+        start, allocate_lock, self._get_ident = sys.modules["gevent.monkey"].get_original(
+            "_thread", ["start_new_thread", "allocate_lock", "get_ident"])
+        self._pid, self._running = os.getpid(), allocate_lock()
+        self._running.acquire()
+        self._ident = start(self._run, (target,))
+
+    def join(self) -> None:
+        """Never yields, because gevent may call a signal handler in its event loop."""
+        can_end = self._pid == os.getpid() and self._ident != self._get_ident()
+        if can_end and self._running.acquire(timeout=JOIN_TIMEOUT):
+            self._running.release()
+
+    def _run(self, target: Callable[[], object]) -> None:
+        gevent = sys.modules["gevent"]
+        try:
+            if threads_are_green():
+                # At exit, Python unwinds the event loop's stack, including the frames that started
+                # the loop. These stay intact only if this greenlet does nothing else.
+                gevent.spawn(target).join()
+            else:
+                target()
+        finally:
+            if threads_are_green():
+                gevent.get_hub().destroy()  # Its descriptors would stay open.
+            self._running.release()
 
 
-def _pool_owner() -> Any:
-    """In a worker of a patched gevent's thread pool, returns the hub that the pool belongs to."""
+def _greenlet_starter() -> Callable[..., object] | None:
+    """Returns gevent's start_new_thread for the main thread, if the caller is it or its pool.
+
+    No other thread is certain to keep running its greenlets.
+    """
     if not threads_are_green():
         return None
-    return getattr(sys.modules["gevent"].getcurrent(), "_hub", None)
+    if threading.get_native_id() == os.getpid():
+        return _thread.start_new_thread
+    pool_owner = getattr(sys.modules["gevent"].getcurrent(), "_hub", None)
+    if pool_owner is not None and pool_owner.main_hub:
+        return partial(pool_owner.loop.run_callback_threadsafe, _thread.start_new_thread)
+    return None
 
 
-def spawn(target: Callable[[], object]) -> None:
+def spawn(target: Callable[[], object]) -> NativeThread | None:
     """Never yields to other greenlets, because in a fork handler they would repeat their work."""
-    monkey = sys.modules.get("gevent.monkey")
-    if monkey and threading.get_native_id() != os.getpid():
-        # Only the main thread is certain to keep running its greenlets. A native thread is the
-        # second choice, because greenlet can crash if one ends while Python exits.
-        hub = _pool_owner()
-        if hub is not None and hub.main_hub:
-            hub.loop.run_callback_threadsafe(_thread.start_new_thread, target, ())
-        else:
-            monkey.get_original("_thread", "start_new_thread")(_run_and_free_hub, (target,))
-    elif monkey or threads_are_green():
-        # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
+    # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
+    if "gevent.monkey" in sys.modules:
+        if not (start := _greenlet_starter()):
+            return NativeThread(target)
+        start(target, ())
+    elif threads_are_green():
         _thread.start_new_thread(target, ())
     else:
         threading.Thread(target=target, name="muster", daemon=True).start()
+    return None
 
 
 def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object]) -> None:
     """Calls `on_stall` once, from a native thread, if gevent runs no greenlet for a minute."""
     monkey = sys.modules.get("gevent.monkey")
-    if not monkey or not threads_are_green():
+    if not monkey or not _greenlet_starter():
         return
     sleep = monkey.get_original("time", "sleep")
     missed = 0  # This is a count, so that a suspended process causes no false alarm.

@@ -2,11 +2,9 @@
 
 from tests.harness import rack
 from tests.system.clients import python_programs
-from tests.system.clients.python_programs import SERVER_PYTHON
+from tests.system.clients.python_programs import DEBIAN_PYTHON, SERVER_PYTHON
 
 GEVENT = "from gevent import monkey; monkey.patch_all()"
-# greenlet 2 can crash if a native thread ends while Python exits.
-EXIT = "os._exit(0)"
 
 
 class PythonTest(python_programs.ProgramTest):
@@ -337,7 +335,8 @@ class PythonTest(python_programs.ProgramTest):
             register_without_yielding(82)
             limits.REFRESH_TIMEOUT = 0.01
             check_child(1, is_frozen=True)
-        """, EXIT, first=GEVENT, python=SERVER_PYTHON)
+            muster.close()
+        """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_gevent_resources_move_between_native_threads(self):
         program = """
@@ -349,6 +348,7 @@ class PythonTest(python_programs.ProgramTest):
             def in_pool(function, *arguments):
                 return pool.apply(function, arguments)
 
+            server.shutdown()  # A native thread that serves during the exit can crash greenlet 2.
             pool, warnings = gevent.threadpool.ThreadPool(1), []
             for name, create, use in ("a", here, in_pool), ("b", in_pool, here):
                 muster, handled = Muster(on_warning=warnings.append), []
@@ -368,8 +368,7 @@ class PythonTest(python_programs.ProgramTest):
         """
         self.execute(program, "assert handled == 2 * [os.getpid()]", first=GEVENT,
                      python=SERVER_PYTHON)
-        self.execute(program, EXIT, first=GEVENT.replace("()", "(thread=False)"),
-                     python=SERVER_PYTHON)
+        self.execute(program, first=GEVENT.replace("()", "(thread=False)"), python=SERVER_PYTHON)
 
     def test_python_gevent_close_wakes_and_frees_each_native_thread(self):
         self.execute("""
@@ -394,7 +393,57 @@ class PythonTest(python_programs.ProgramTest):
                 wait_and_close()
             # Only the main thread and the pool keep an event loop.
             until(lambda: os.popen(f"ls -l /proc/{os.getpid()}/fd").read().count("eventpoll") <= 2)
-        """, EXIT, first=GEVENT, python=SERVER_PYTHON)
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_close_leaves_no_thread_that_could_crash_the_exit(self):
+        program = """
+            import sys, muster_client._threads
+            muster_client._threads.JOIN_TIMEOUT = 3600
+
+            def create():
+                muster.register("web", 81, drain=0)
+                muster.resolve("web").instances()
+                muster.on_event("unused", print)
+                once = muster.on_event("stop", lambda _: steps.append(once.close()))
+                steps.append(muster.send("stop"))
+
+            server.shutdown()
+            muster, steps = Muster(), []
+            monkey.get_original("_thread", "start_new_thread")(create, ())
+            until(lambda: len(steps) == 2)
+            muster.close()
+            running = [each.f_globals["__name__"] for each in sys._current_frames().values()]
+            assert "gevent.hub" not in running, running
+        """
+        for patch in GEVENT, GEVENT.replace("()", "(thread=False)"):
+            self.execute(program, first=patch, python=SERVER_PYTHON)
+
+    def test_python_gevent_native_thread_can_wake_while_python_exits(self):
+        self.assertEqual("ended\n", self.execute("""
+            import gc, sys
+            from muster_client._threads import Flag
+
+            class WakeAtExit:
+                def __del__(self):
+                    exiting.set()
+                    until(lambda: not os.path.exists(f"/proc/self/task/{threads[0]}"))
+                    os.write(1, b"ended\\n")
+
+            def pause_twice(warning):
+                exiting.wait(0.001)
+                threads.append(threading.get_native_id())
+                exiting.wait(3600)
+
+            muster, threads, exiting = Muster("/missing.sock", on_warning=pause_twice), [], Flag()
+            monkey.get_original("_thread", "start_new_thread")(muster.resolve, ("web",))
+            until(lambda: threads and any(each.f_globals["__name__"] == "gevent.hub"
+                                          for each in sys._current_frames().values()))
+            time.sleep = monkey.get_original("time", "sleep")
+            gc.set_threshold(10**9)  # Only the exit collects this cycle.
+            garbage = WakeAtExit()
+            garbage.cycle = garbage
+            del garbage
+        """, first=GEVENT, python=DEBIAN_PYTHON))  # Python 3.14 never ends such a thread.
 
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
