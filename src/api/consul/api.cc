@@ -1,5 +1,6 @@
 #include "src/api/consul/api.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 #include <variant>
@@ -94,13 +95,22 @@ void Api::StopBlocking() {
 // Any client can cause a rejection, so it is only a warning, and does not fail `muster doctor`.
 std::vector<model::Finding> Api::Examine(const Address& address) const {
   constexpr char kRow[] = "consul";
+  const Backend& backend = context_.backend;
   std::vector<model::Finding> rows;
-  for (const std::string& sentence : rejections_.Describe(context_.backend.now())) {
+  for (const std::string& sentence : rejections_.Describe(backend.now())) {
     rows.push_back({kRow, "warning: " + sentence});
   }
+  if (constexpr auto kList = standing::List::kServices; !IsWhole(backend.facts(), kList)) {
+    rows.push_back(
+        {kRow, "warning: the Consul catalog responds with status 503: " + backend.warning(kList)});
+  }
   if (!rows.empty()) return rows;
-  return {{kRow, absl::StrCat("the Consul catalog at ", address.ToString(),
-                              " has rejected no requests in the last hour")}};
+  const Duration examined = std::min(backend.now() - started_, RecentRejections::kRememberFor);
+  return {
+      {kRow, absl::StrCat(
+                 "the Consul catalog at ", address.ToString(),
+                 " has rejected no requests as unsupported, invalid or unauthorized in the last ",
+                 FormatDuration(examined))}};
 }
 
 }  // namespace muster::api::consul

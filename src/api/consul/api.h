@@ -43,6 +43,7 @@ class Api {
   Context& context_;
   std::string datacenter_;
   std::weak_ptr<Catalog> catalog_;  // the cached responses own it
+  TimePoint started_ = context_.backend.now();
   RecentRejections rejections_;
   uint64_t polled_version_ = 0;
   bool may_block_ = true;

@@ -46,7 +46,9 @@ std::vector<std::string> Instance::Tags() const {
   std::vector<std::string> tags;
   tags.reserve(service->tags.size());
   for (const auto& [key, value] : service->tags) {
-    tags.push_back(value.empty() ? key : absl::StrCat(key, "=", value));
+    // Muster stores KEY= like KEY. Traefik ignores KEY, but uses KEY= to remove a header.
+    const bool is_plain = value.empty() && !key.starts_with("traefik.");
+    tags.push_back(is_plain ? key : absl::StrCat(key, "=", value));
   }
   std::sort(tags.begin(), tags.end());
   return tags;

@@ -19,7 +19,8 @@ namespace muster::api::consul {
 namespace {
 
 constexpr Duration kDefaultWait = Duration::Seconds(300);
-constexpr size_t kRouteSegments = 3;  // v1, the family and the name
+constexpr size_t kQuotedDatacenterBytesMax = 31;  // shorter than Consul's tokens
+constexpr size_t kRouteSegments = 3;              // v1, the family and the name
 
 // Ignoring one of these would return the wrong instances, or make the client poll without a pause.
 struct UnsupportedParameter {
@@ -58,7 +59,12 @@ std::optional<Rejection> CheckAccess(const Request& request, const RequestTarget
   const std::string* const parameter = FindValue(target, "token");
   const std::string& token = parameter != nullptr ? *parameter : request.consul_token;
   std::optional<Request> with_token;
-  if (!token.empty()) with_token.emplace(request).authorization = "Bearer " + token;
+  if (access.tokens.empty()) {
+    // Like Consul without ACLs, treat a client that sends credentials as one that does not.
+    if (!request.authorization.empty()) with_token.emplace(request).authorization.clear();
+  } else if (!token.empty()) {
+    with_token.emplace(request).authorization = "Bearer " + token;
+  }
   const std::optional<Reply> denial =
       CheckPermission(with_token ? *with_token : request, Right::kRead, access);
   if (!denial) return std::nullopt;
@@ -82,7 +88,8 @@ std::optional<Rejection> ReadRoute(const std::string& method, const std::vector<
 }
 
 std::optional<Rejection> ReadParameter(const std::string& key, const std::string& value,
-                                       const Backend& backend, Selection* selection) {
+                                       const Context& context, Selection* selection) {
+  const Backend& backend = context.backend;
   if (key == "passing" || key == "wan") {
     bool& flag = key == "wan" ? selection->is_wan : selection->only_passing;
     flag = true;
@@ -103,7 +110,9 @@ std::optional<Rejection> ReadParameter(const std::string& key, const std::string
     selection->is_near = true;
   }
   if (key == "dc" && value != selection->datacenter && selection->route->family != "agent") {
-    return Invalid(absl::StrCat("No path to datacenter '", Redacted(value),
+    const bool is_token = context.access.tokens.RightOf(value) != Right::kNone;
+    return Invalid(absl::StrCat("No path to datacenter '",
+                                Redacted(value, is_token ? 0 : kQuotedDatacenterBytesMax),
                                 "'; this agent serves only '", selection->datacenter,
                                 "', so change the client or the 'consul-datacenter' setting"),
                    500);
@@ -146,7 +155,7 @@ std::variant<CatalogQuery, Rejection> ParseQuery(const Request& request, const C
   std::optional<Rejection> rejection = CheckAccess(request, *target, context.access);
   if (!rejection) rejection = ReadRoute(request.method, target->path, &query.selection);
   for (const auto& [key, value] : target->query) {
-    if (!rejection) rejection = ReadParameter(key, value, context.backend, &query.selection);
+    if (!rejection) rejection = ReadParameter(key, value, context, &query.selection);
   }
   if (!rejection) rejection = ReadWait(*target, context.limits.wait_max, &query);
   if (rejection) return *std::move(rejection);

@@ -5,7 +5,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "src/api/access/tokens.h"
 #include "src/runtime/event_log.h"
 
 namespace muster::api::consul {
@@ -55,11 +54,11 @@ constexpr size_t kQuotedSegmentsMax = 3;
 
 }  // namespace
 
-std::string Redacted(const std::string& word) {
+std::string Redacted(const std::string& word, size_t bytes_max) {
   const auto is_plain = [](char c) {
     return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
   };
-  return word.size() < Tokens::kBytesMin && std::ranges::all_of(word, is_plain) ? word : "...";
+  return word.size() <= bytes_max && std::ranges::all_of(word, is_plain) ? word : "...";
 }
 
 Rejection Unsupported(int status, const std::string& what, const char* alternative) {

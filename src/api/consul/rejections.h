@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "src/api/access/tokens.h"
 #include "src/base/time.h"
 
 namespace muster::api::consul {
@@ -19,7 +20,7 @@ struct Rejection {
 };
 
 // Returns `word`, or "..." unless it is plain and too short to be a token.
-std::string Redacted(const std::string& word);
+std::string Redacted(const std::string& word, size_t bytes_max = Tokens::kBytesMin - 1);
 
 Rejection Unsupported(int status, const std::string& what, const char* alternative);
 Rejection UnsupportedRoute(const std::string& method, const std::vector<std::string>& path);

@@ -60,6 +60,9 @@ Reply LacksToken(const Request& request, Right needed, const HttpAccess& access)
       has_tokens
           ? "send a token with --token-file FILE, or in the header 'Authorization: Bearer TOKEN'"
           : "use the agent's unix socket, or start the agent with --http-tokens FILE";
+  if (request.dialect == Dialect::kConsul) {
+    remedy = "send a token from the agent's --http-tokens file in the header X-Consul-Token";
+  }
   if (needed == Right::kRead && request.caller == Caller::kRemote) {
     remedy +=
         "; or set http-read = \"anyone\", which lets every host read all data without a token";

@@ -116,6 +116,7 @@ TEST_F(ConsulCatalog, FailsOnlyWhileTheListIsIncomplete) {
   EXPECT_FALSE(held->answered());
   Advance(standing::kHoldMax);
   EXPECT_EQ(held->status(), 503);
+  EXPECT_TRUE(absl::StrContains(Doctor(), "responds with status 503")) << Doctor();
   EXPECT_EQ(Ask("agent/self")->status(), 200);
 }
 
@@ -197,6 +198,8 @@ TEST_F(ConsulCatalog, TheCacheDropsResponsesThatShareALargeSnapshot) {
 }
 
 TEST_F(ConsulCatalog, RejectionsNameTheAlternative) {
+  Advance(Duration::Seconds(90));
+  EXPECT_TRUE(Doctor().ends_with("in the last 1m30s\n")) << Doctor();
   const std::tuple<const char*, const char*, int, const char*> cases[] = {
       {"PUT", "agent/service/register", 501, "'muster run'"},
       {"GET", "kv/a/b", 501, "GET /v1/kv; publish"},
@@ -208,7 +211,8 @@ TEST_F(ConsulCatalog, RejectionsNameTheAlternative) {
       {"GET", "catalog/nodes?index=x", 400, "Invalid index 'x'"},
       {"GET", "catalog/nodes?wait=5", 400, "Invalid wait time '5'"},
       {"GET", "health/service/", 400, "Missing service name"},
-      {"GET", "catalog/nodes?dc=dc2", 500, "No path to datacenter 'dc2'"}};
+      {"GET", "catalog/nodes?dc=eu-central-1-prod", 500,
+       "No path to datacenter 'eu-central-1-prod'"}};
   for (const auto& [method, path, status, text] : cases) {
     const Reply reply = *Ask(path, method)->answer;
     EXPECT_EQ(reply.status, status) << path;
@@ -225,14 +229,33 @@ TEST_F(ConsulCatalog, RejectionsNameTheAlternative) {
   EXPECT_TRUE(absl::StrContains(Doctor(), "has rejected no requests"));
 }
 
+TEST_F(ConsulCatalog, TraefikTagsKeepAnEmptyValue) {
+  AddHost("a").tags = {{"plain", ""}, {"traefik.Server", ""}};
+  EXPECT_EQ(Ask("catalog/services")->answer->body, R"({"web":["plain","traefik.Server="]})");
+}
+
+TEST_F(ConsulCatalog, WithoutATokenFileCredentialsAreIgnoredAndGrantNothing) {
+  for (const Caller caller : {Caller::kLoopback, Caller::kRemote}) {
+    const auto exchange = std::make_shared<FakeExchange>("", "");
+    exchange->sent = Ask("agent/self?token=old", "GET", "old")->sent;
+    exchange->sent.caller = caller;
+    exchange->sent.authorization = "Basic b2xk";
+    catalog_.HandleRequest(exchange);
+    Settle();
+    EXPECT_EQ(exchange->status(), caller == Caller::kLoopback ? 200 : 403);
+  }
+  EXPECT_TRUE(absl::StrContains(Doctor(), "X-Consul-Token")) << Doctor();
+}
+
 TEST_F(ConsulCatalog, AcceptsTokensAndNeverShowsThem) {
   const std::string token = "0123456789abcdef";
   service.context().access = {FreeReads::kNobody, *Tokens::Parse("read " + token), nullptr};
   EXPECT_EQ(Ask("agent/self")->status(), 403);
   EXPECT_EQ(Ask("agent/self", "GET", token)->status(), 200);
   EXPECT_EQ(Ask("agent/self?token=" + token)->status(), 200);
-  for (const char* const path : {"acl/info/", "other/", "kv/a?token=", "agent/self?token=x",
-                                 "agent/self?token=%x", "catalog/nodes?dc=dc1?token="}) {
+  for (const char* const path :
+       {"acl/info/", "other/", "catalog/nodes?dc=", "kv/a?token=", "agent/self?token=x",
+        "agent/self?token=%x", "catalog/nodes?dc=dc1?token="}) {
     EXPECT_GE(Ask(path + token, "GET", token)->status(), 400) << path;
   }
   EXPECT_FALSE(absl::StrContains(Doctor(), token)) << Doctor();
