@@ -75,7 +75,7 @@ std::string JoinReasons(const std::string& first, const std::string& second) {
 
 bool Deployments::Stop::IsForMaintenance() const {
   const model::ReasonKind drain = model::KindOfReason(instance.drain_reason);
-  return model::KindOfReason(reason) != model::ReasonKind::kRemoved &&
+  return stays_registered &&
          (drain == model::ReasonKind::kMaintenance || drain == model::ReasonKind::kHostMaintenance);
 }
 

@@ -32,6 +32,8 @@ class Deployments {
     Instance instance;
     int64_t at_us = 0;
     std::string reason;
+    // Otherwise, its registration ended with its process, and no event will report a removal.
+    bool stays_registered = false;
     // When the instance ran again, was replaced or was removed, if that completed no deployment.
     std::optional<int64_t> end_us = {};
 
@@ -54,6 +56,7 @@ class Deployments {
   // These return pending stops, oldest first, which will then be no part of a deployment.
   std::vector<Stop> TakeStop(const std::string& id);
   std::vector<Stop> TakeAllStops();
+  void KeepPending(const Stop& taken) { stops_.emplace(taken.instance.id, taken); }
 
  private:
   std::map<std::string, Stop> stops_;  // by id

@@ -293,7 +293,15 @@ void Finder::Joined(const EventAnswer& event) {
 }
 
 void Finder::Started(const EventAnswer& event) {
-  AddStops(deployments_.TakeAllStops(), Incident::End::kUnknown);
+  const std::string reason = event.reason.value_or("");
+  for (const Deployments::Stop& stop : deployments_.TakeAllStops()) {
+    // A restart in place is too short to miss the end of maintenance.
+    if (reason == "muster restart" && stop.IsForMaintenance() && !stop.end_us) {
+      deployments_.KeepPending(stop);
+    } else {
+      AddStops({stop}, Incident::End::kUnknown);
+    }
+  }
   // Nobody watched the members meanwhile.
   for (const auto& [id, trouble] : troubles_) {
     if (!trouble.failure) continue;
@@ -315,7 +323,6 @@ void Finder::Started(const EventAnswer& event) {
   troubles_.clear();
   open_.clear();
   Incident incident;
-  const std::string reason = event.reason.value_or("");
   const std::optional<int64_t> last_ran = ParseTime(event.last_ran.value_or(""));
   incident.begin_us = last_ran.value_or(now_us_);
   incident.end_us = now_us_;
@@ -442,8 +449,8 @@ void Finder::StopInstance(const EventAnswer& event, const std::string& service, 
   EndInstanceFailure(event, true);
   EndTrouble(event);
   if (!is_news) return;
-  std::optional<Incident> replacement =
-      deployments_.NoteStop({instance, now_us_, event.reason.value_or("")});
+  std::optional<Incident> replacement = deployments_.NoteStop(
+      {instance, now_us_, event.reason.value_or(""), event.service->failing.value_or(false)});
   if (replacement) AddDeployment(*std::move(replacement));
 }
 

@@ -84,6 +84,8 @@ class PlannedWorkTest(RackTest):
         stop(shop)
         self.wait_for_refused_check()
         assert "start the service" not in observer.says("why shop", 0, "it is in maintenance")
+        observer.says("history shop", 0, "stopped: maintenance: deploy")
+        observer.succeeds("restart")
         observer.says(f"history shop {since_now()}", 0, "so far", "stopped: maintenance: deploy")
         self.configure_shop("2")
         host.succeeds("reload")

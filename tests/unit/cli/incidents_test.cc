@@ -143,7 +143,7 @@ TEST_F(DeploymentIncidents, AStopDuringMaintenanceKeepsTheOperatorsReason) {
   Stop(10, 80, "1");
   events_[0].reason = "maintenance: new disk";
   EXPECT_EQ(Found(),
-            "11+...: web:80 on n1 stopped (maintenance: new disk; "
+            "11: web:80 on n1 stopped (maintenance: new disk; "
             "the application stopped with exit code 0)\n");
   Change(15, 80, "2", "draining", "down");
   Change(20, 80, "2", "up", "draining");
@@ -162,7 +162,10 @@ TEST_F(DeploymentIncidents, AStopForMaintenanceEndsWhenTheInstanceRunsFailsOrIsG
     events_.clear();
     Stop(10, 80, "1");
     events_[0].reason = "maintenance (all)";
+    events_[1].reason = "connection refused";
+    events_[1].service->failing = true;
     At(20, "member.left", "n2");
+    At(30, "self.started").reason = "muster restart";
     EXPECT_TRUE(Found().starts_with("11+...: web:80 on n1 stopped")) << Found();
     end();
     EXPECT_TRUE(Found().starts_with("11+900: web:80 on n1 stopped")) << Found();
