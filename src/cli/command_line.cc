@@ -129,6 +129,7 @@ class Parser {
     const OptionDef* def;
     CLI::Option* option;
     const CommandDef* command;  // null: a global option
+    bool is_from_file = false;
   };
 
   CLI::App* AddCommand(const CommandDef& command);
@@ -367,14 +368,16 @@ std::vector<std::string> Parser::RepeatedFlags() const {
 }
 
 // If a flag or the correct variable sets a setting, a similar variable probably belongs to the
-// user's own script. Call this before ApplyFile(), because a variable would override the file.
+// user's own script.
 std::vector<std::string> Parser::MisspelledVariables() const {
   std::set<std::string> known;
-  std::vector<std::string> unset;
+  std::vector<UnsetVariable> unset;
   for (const Bound& bound : bound_) {
     if (bound.def->layers == Layers::kNone) continue;
     known.insert(bound.def->env());
-    if (Applies(bound) && bound.option->count() == 0) unset.push_back(bound.def->env());
+    if (Applies(bound) && (bound.option->count() == 0 || bound.is_from_file)) {
+      unset.push_back({bound.def->env(), absl::StrJoin(bound.option->results(), ",")});
+    }
   }
   return WarnOfMisspelledVariables(sources_.environment, known, unset);
 }
@@ -396,7 +399,7 @@ void Parser::ApplyEnvironment() {
 std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::string& path) {
   const std::string where = "line " + std::to_string(item.line) + " of " + path;
   std::vector<std::string> keys;
-  for (const Bound& bound : bound_) {
+  for (Bound& bound : bound_) {
     if (!Applies(bound) || bound.def->layers != Layers::kEnvironmentAndFile) continue;
     keys.push_back(bound.def->key());
     if (keys.back() != item.key) continue;
@@ -410,6 +413,7 @@ std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::stri
                      item.key + " = true, or false"};
     }
     if (bound.option->count() > 0 || item.values.empty()) return std::nullopt;
+    bound.is_from_file = true;
     bound.option->add_result(item.values);
     bound.option->run_callback();
     settings_->agent.origins[bound.def->flag()] =
@@ -506,7 +510,6 @@ bool Parser::Accepts() {
 
 Parsed Parser::Parse() {
   if (std::optional<Failure> failure = EmptyValue()) return *failure;
-  std::vector<std::string> misspelled;
   try {
     app_.parse(Arguments());
     if (Selected()->program != nullptr) {
@@ -516,7 +519,6 @@ Parsed Parser::Parse() {
     global_.output.sudo = SudoFor(*Selected(), globals_, sources_);
     NoteFlags();
     ApplyEnvironment();
-    misspelled = MisspelledVariables();
     if (global_.timeout_given && !Selected()->keeps_signals && sources_.on_time_limit) {
       GlobalOptions limited = global_;
       limited.timeout += Selected()->overtime();
@@ -540,7 +542,7 @@ Parsed Parser::Parse() {
   }
   CommandLine line = {*Selected(), global_, RepeatedFlags()};
   // The agent's warnings go to its log.
-  std::ranges::copy(misspelled,
+  std::ranges::copy(MisspelledVariables(),
                     std::back_inserter(settings_ ? settings_->agent.warnings : line.warnings));
   return line;
 }

@@ -1,8 +1,10 @@
 #include "src/cli/misspelled_variables.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -31,10 +33,10 @@ std::string ResembledSetting(const std::string& name, const std::vector<std::str
 
 std::vector<std::string> WarnOfMisspelledVariables(const std::vector<std::string>& environment,
                                                    const std::set<std::string>& known,
-                                                   const std::vector<std::string>& unset) {
+                                                   const std::vector<UnsetVariable>& unset) {
   std::vector<std::string> settings;
   settings.reserve(unset.size());
-  for (const std::string& each : unset) settings.push_back(each.substr(kVariablePrefix.size()));
+  for (const auto& each : unset) settings.push_back(each.name.substr(kVariablePrefix.size()));
   std::vector<std::string> warnings;
   for (const std::string& entry : environment) {
     const std::string name = entry.substr(0, entry.find('='));
@@ -45,9 +47,13 @@ std::vector<std::string> WarnOfMisspelledVariables(const std::vector<std::string
     const std::string setting =
         ResembledSetting(absl::AsciiStrToUpper(name.substr(kVariablePrefix.size())), settings);
     if (setting.empty() || warnings.size() == kVariableWarningsMax) continue;
+    const auto index = std::find(settings.begin(), settings.end(), setting) - settings.begin();
+    const UnsetVariable& meant = unset[static_cast<size_t>(index)];
+    // The user's own template has written this variable into the config file.
+    if (absl::StrContains(meant.value_in_file, entry.substr(name.size() + 1))) continue;
     warnings.push_back(absl::StrCat("the variable ", name,
                                     " is not a setting, so it is ignored; did you mean ",
-                                    std::string(kVariablePrefix), setting, "?"));
+                                    meant.name, "?"));
   }
   return warnings;
 }

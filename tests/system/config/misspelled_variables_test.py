@@ -35,9 +35,10 @@ class MisspelledVariablesTest(RackTest):
         assert (code, suggestions(said)) == (0, {"MUSTER_TOKENFILE": "MUSTER_TOKEN_FILE"}), said
 
     def test_a_variable_that_was_meant_to_override_the_config_file_gets_a_warning(self):
-        config = write(f"{self.rack.folder}/muster.toml", 'log-level = "info"\n')
+        config = write(f"{self.rack.folder}/muster.toml", 'log-level = "info"\ncluster = "shop"\n')
         host = self.rack.add(f"--config={config}")
         host.environment["MUSTER_LOGLEVEL"] = "debug"
+        host.environment["MUSTER_CLUSTER_NAME"] = "shop"  # as if it had filled a template
         host.start()
         until(lambda: suggestions(host.log()), {"MUSTER_LOGLEVEL": "MUSTER_LOG_LEVEL"})
 
