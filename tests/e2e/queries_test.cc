@@ -166,6 +166,7 @@ TEST_F(Queries, AnInterruptOrAnAgentCrashEndsAQueryAndReportsTheCause) {
 TIMING_TEST_F(Queries, AQueryFloodBlocksNeitherEventsNorOtherCommands, kSuspicionStall) {
   ASSERT_OK(cluster_.WatchAll());
   std::vector<std::unique_ptr<RunningCommand>> flood;
+  flood.reserve(24);
   for (size_t i = 0; i < 24; ++i)
     flood.push_back(Begin(i % 3, {"query", "slow", kNever, "-o", "name"}));
   for (const auto& command : flood) ASSERT_TRUE(command->WaitOutput("n2")) << command->Messages();

@@ -61,6 +61,7 @@ std::vector<std::string> Rows(const JournalBatch& batch) {
   JournalClock clock;
   clock.Begin(kNow);
   std::vector<std::string> rows;
+  rows.reserve(batch.entries.size());
   for (const JournalEntry& entry : batch.entries) {
     rows.push_back(std::to_string(PackPlace(entry.place)) + " " + Encode(entry, clock));
   }

@@ -132,6 +132,7 @@ int Sweep(const Request& request, const std::vector<Kind>& only) {
     }
   };
   std::vector<std::thread> threads;
+  threads.reserve(request.jobs);
   for (unsigned i = 0; i < request.jobs; ++i) threads.emplace_back(work);
   for (std::thread& thread : threads) thread.join();
   return tally.Print();

@@ -19,6 +19,7 @@ import zipfile
 from pathlib import Path
 
 OLDER_FILES = "tools/checks/older_files.txt"
+_CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy"
 _INCLUDES = ["-I.", "-Isrc/embed/include"]
 _SOURCES = (".c", ".cc", ".cpp")
 _HEADERS = (".h", ".hpp")
@@ -101,7 +102,7 @@ def lint(paths: list[str], reported: list[str]) -> bool:
     text, origins = join(paths)
     Path("joined.cc").write_text(text, "utf-8")
     done = subprocess.run(
-        ["clang-tidy", "--quiet", "--config-file=.clang-tidy",
+        [_CLANG_TIDY, "--quiet", "--config-file=.clang-tidy",
          f"--header-filter=(^|/)({'|'.join(map(re.escape, reported))})$", "joined.cc", "--",
          "-ferror-limit=0", *compiler_options(paths)],
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", errors="replace")
@@ -123,7 +124,7 @@ def lint(paths: list[str], reported: list[str]) -> bool:
 
 
 def check(archive: str) -> bool:
-    if not shutil.which("clang-tidy"):
+    if not shutil.which(_CLANG_TIDY):
         sys.exit("clang-tidy is not installed. Run tools/setup.")
     with tempfile.TemporaryDirectory() as directory:
         shutil.unpack_archive(archive, directory)

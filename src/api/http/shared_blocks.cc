@@ -12,10 +12,11 @@ absl::Cord SharedBlocks::Share(std::string text) {
     block = known->lock();
   } else {
     text.shrink_to_fit();
-    block.reset(new std::string(std::move(text)), [blocks = blocks_](const std::string* last) {
-      blocks->Erase(*last);
-      delete last;
-    });
+    block = std::shared_ptr<const std::string>(new std::string(std::move(text)),
+                                               [blocks = blocks_](const std::string* last) {
+                                                 blocks->Erase(*last);
+                                                 delete last;
+                                               });
     blocks_->Insert(*block, block);
   }
   return absl::MakeCordFromExternal(ToAbsl(*block), [block] {});

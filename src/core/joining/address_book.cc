@@ -75,12 +75,14 @@ HostId AddressBook::IdAt(const Address& address) const {
 
 std::vector<Address> AddressBook::Remembered() const {
   std::vector<Address> addresses;
+  addresses.reserve(remembered_.size());
   for (const auto& [address, id] : remembered_) addresses.push_back(address);
   return addresses;
 }
 
 std::vector<Address> AddressBook::Forgotten() const {
   std::vector<Address> addresses;
+  addresses.reserve(forgotten_.size());
   for (const Entry& entry : forgotten_) addresses.push_back(entry.claim.attributes->address);
   return addresses;
 }

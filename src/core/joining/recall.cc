@@ -78,6 +78,7 @@ std::optional<wire::Update> Recall::MemoryOf(const HostId& id) const {
 
 std::vector<const wire::Update*> Recall::Awaited() const {
   std::vector<const wire::Update*> awaited;
+  awaited.reserve(former_.size());
   for (const auto& [id, member] : former_) awaited.push_back(&member);
   return awaited;
 }

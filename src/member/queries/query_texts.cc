@@ -149,6 +149,7 @@ std::optional<model::MemberSummary> DecodeSummary(std::string_view data) {
   CheckReportsMessage message;
   if (!core::Decode(now, data, &message)) return std::nullopt;
   std::vector<model::CheckReport> reports;
+  reports.reserve(message.reports.size());
   for (CheckReportFields& each : message.reports) reports.push_back(std::move(each.report));
   return reports;
 }

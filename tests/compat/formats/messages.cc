@@ -32,11 +32,12 @@ constexpr TimePoint kNow = TimePoint::FromMicros(90'000'000);
 // `read` returns an optional value.
 template <typename Value, typename Write, typename Read>
 Message Sample(const Value& value, Write write, Read read) {
-  const auto rewrite = [=](std::string_view bytes) {
+  std::string written = write(value);
+  const auto rewrite = [write = std::move(write), read = std::move(read)](std::string_view bytes) {
     const auto understood = read(bytes);
     return understood ? write(*understood) : std::string();
   };
-  return {write(value), rewrite};
+  return {std::move(written), rewrite};
 }
 
 // ---- Seals ----

@@ -91,10 +91,10 @@ class Play {
   World FirstWorld() const {
     World world;
     const auto first = static_cast<int8_t>(cast_.find('p'));
-    for (int8_t i = 0; i < size_; ++i) {
+    for (int i = 0; i < size_; ++i) {
       Host& host = At(world, i);
       if (RoleOf(i) == 'o' || RoleOf(i) == 'x') host.data = RoleOf(i) == 'o' ? kOld : kOtherOld;
-      if (RoleOf(i) == 'e' || RoleOf(i) == 'j') host.group = i;
+      if (RoleOf(i) == 'e' || RoleOf(i) == 'j') host.group = static_cast<int8_t>(i);
       if (RoleOf(i) == 'j') host.data = kOwn;
       if (RoleOf(i) != 'p') continue;
       host = {.group = first, .data = kProduction, .is_new = i != first};

@@ -32,6 +32,7 @@ class Table : public Names {
   // Instances on 10.1.0.0 and above, whose members have no name.
   static std::vector<Instance> Many(uint32_t count) {
     std::vector<Instance> many;
+    many.reserve(count);
     for (uint32_t i = 0; i < count; ++i) many.push_back({"", Address::V4(0x0a010000 + i, 80)});
     return many;
   }

@@ -74,7 +74,7 @@ class MemoryStore final : public PresenceStore {
 
  private:
   template <typename Done, typename Work>
-  void Push(const absl::Status* error, Done done, Work work) {
+  void Push(const absl::Status* error, const Done& done, const Work& work) {
     waiting_.push_back(
         [done, work](const absl::Status& end) { end.ok() ? done(work()) : done(end); });
     if (!table_.hangs) posts_.Post([this, error] { EndFirst(*error); });
