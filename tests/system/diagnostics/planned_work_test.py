@@ -50,6 +50,12 @@ class PlannedWorkTest(RackTest):
         line, = [line for line in history(self.observer, name) if f"{name}:" in line]
         self.assertRegex(line, rf" planned \S+ - {deployment} in \S+: {reason}v=1 to v=2$")
 
+    def expect_stop_for_maintenance(self, observer):
+        assert "start the service" not in observer.says("why shop", 0, "it is in maintenance")
+        observer.says("history shop", 0, "stopped: maintenance: deploy")
+        observer.succeeds("restart")
+        observer.says(f"history shop {since_now()}", 0, "so far", "stopped: maintenance: deploy")
+
     def configure_shop(self, version):
         checked.configure(self.host, service("shop", 8080, "http:/", start_period="1h"),
                           f'tags = {{ v = "{version}" }}\n')
@@ -83,10 +89,7 @@ class PlannedWorkTest(RackTest):
         self.expect("shop", "draining")
         stop(shop)
         self.wait_for_refused_check()
-        assert "start the service" not in observer.says("why shop", 0, "it is in maintenance")
-        observer.says("history shop", 0, "stopped: maintenance: deploy")
-        observer.succeeds("restart")
-        observer.says(f"history shop {since_now()}", 0, "so far", "stopped: maintenance: deploy")
+        self.expect_stop_for_maintenance(observer)
         self.configure_shop("2")
         host.succeeds("reload")
         shop = checked.serve(host, 8080)
