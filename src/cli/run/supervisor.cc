@@ -210,7 +210,8 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
   }
   if (has_it_already || (signal.is_resize && program_.SharesTerminal())) return;
   program_.Request(ReaperRequest::kForward, signal.number);
-  if (IsInUse() && !signal.is_resize) {
+  // SIGHUP requests a reload, even if the program does not survive it.
+  if (IsInUse() && !signal.is_resize && signal.number != SIGHUP) {
     forwarded_ = signal.number;
     forwarded_ms_ = uv_now(loop_);
   }
@@ -229,22 +230,20 @@ void Supervisor::Drain(int signal) {
   drain_.Start(static_cast<uint64_t>(plan_.drain.millis_ceil()), stop);
 }
 
-// A graceful shutdown can take long, but an exit long after a reload has another cause.
+// A graceful shutdown can take long, but a program that stays healthy is not shutting down.
 bool Supervisor::IsCausedByForwardedSignal(const ChildProgram::End& end) const {
   if (forwarded_ == 0) return false;
-  if (end.exit_code > 128) return end.exit_code == 128 + forwarded_;
-  const bool is_graceful = end.exit_code == 0 && (forwarded_ == SIGQUIT || !health_.is_well());
-  const Duration limit = is_graceful ? plan_.stop_timeout : Duration::Seconds(2);
+  if (end.exit_code != 0) return end.exit_code == 128 + forwarded_;
+  const Duration limit = health_.is_well() ? Duration::Seconds(2) : plan_.stop_timeout;
   return uv_now(loop_) - forwarded_ms_ <= static_cast<uint64_t>(limit.millis());
 }
 
 void Supervisor::HandleEnd(const ChildProgram::End& end) {
   if (!is_stopping_ && IsCausedByForwardedSignal(end)) {
     const std::string name = sigabbrev_np(forwarded_);
-    output_->Talk("warning: the program exited after a forwarded SIG" + name + ", so " +
-                  plan_.service +
-                  " was not drained\n  try: if this signal is meant to stop it, as with an image's "
-                  "STOPSIGNAL, use --stop-signal " +
+    output_->Talk("warning: the program exited after a forwarded SIG" + name +
+                  ", without waiting for --drain\n  try: if this signal is meant to stop it, as "
+                  "with an image's STOPSIGNAL, use --stop-signal " +
                   name);
   }
   exit_code_ = own_exit_ ? static_cast<int>(*own_exit_) : end.exit_code;

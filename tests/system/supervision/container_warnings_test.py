@@ -18,6 +18,7 @@ server = socket.create_server(("", 8080))
 while True:
     time.sleep(0.1)
 """
+NO_DRAIN = "without waiting for --drain"
 PROXY = "note: the default health check only connects to"
 
 
@@ -26,9 +27,9 @@ class ContainerWarningsTest(RackTest):
         super().setUp()
         self.host, = self.rack.start(1)
 
-    def output_of(self, flags, stop=signal.SIGTERM, meanwhile=lambda runner: None):
+    def output_of(self, flags, stop=signal.SIGTERM, meanwhile=lambda runner: None, server=SERVER):
         start = len(self.host.log())
-        runner = run(self.host, f"--drain 10ms {flags}", PYTHON, "-c", SERVER)
+        runner = run(self.host, f"--drain 10ms {flags}", PYTHON, "-c", server)
         web_is_up(self.host)
         meanwhile(runner)
         runner.send_signal(stop)
@@ -45,9 +46,25 @@ class ContainerWarningsTest(RackTest):
             runner.send_signal(signal.SIGHUP)
             until(lambda: "reloaded" in self.host.log())
 
-        assert "not drained" not in self.output_of("--stop-signal QUIT", signal.SIGQUIT)
-        assert "not drained" not in self.output_of("", meanwhile=reload)
-        assert "not drained" not in self.output_of("", signal.SIGUSR2)
+        assert NO_DRAIN not in self.output_of("--stop-signal QUIT", signal.SIGQUIT)
+        assert NO_DRAIN not in self.output_of("", meanwhile=reload)
+        assert NO_DRAIN not in self.output_of("", signal.SIGUSR2)
+
+    def test_a_failed_reload_and_a_later_exit_get_no_such_warning(self):
+        failing = SERVER.replace('os.write(1, b"reloaded")', "os._exit(1)")
+        assert NO_DRAIN not in self.output_of("", signal.SIGHUP, server=failing)
+        surviving = SERVER.replace("os._exit(0)", "(time.sleep(3), os._exit(0))")
+        assert NO_DRAIN not in self.output_of("--check exec:true", signal.SIGQUIT, server=surviving)
+
+    def test_a_slow_shutdown_that_closes_the_port_is_reported(self):
+        def begin_shutdown(runner):
+            runner.send_signal(signal.SIGQUIT)
+            until(lambda: "is down: " in self.host.log())
+
+        # SIGHUP lets it finish, after the health check has failed.
+        slow = SERVER.replace("os._exit(0)", "server.close()").replace(
+            'os.write(1, b"reloaded")', "(time.sleep(3), os._exit(0))")
+        assert f"SIGQUIT, {NO_DRAIN}" in self.output_of("", signal.SIGHUP, begin_shutdown, slow)
 
     def test_the_default_check_of_a_foreign_address_gets_one_note(self):
         def restart_agent(_):
