@@ -17,22 +17,31 @@ RUN apt-get update && \
     DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       /tmp/muster_*_"$(dpkg --print-architecture)".deb ca-certificates libpq5 && \
     apt-get clean && rm -rf /var/lib/apt/lists/* /tmp/muster_*
-# Any --user can read the settings and use a new volume. The user muster makes both directories
-# its own when it starts an agent; another user gets a private subdirectory for its data.
+# Any --user can read the settings and use a new volume, which the agent recognizes by the marker.
+# The user muster makes the volume private; another user gets a private subdirectory for its data.
 RUN chmod 644 /etc/muster/muster.toml && \
-    install --directory --owner muster --group muster --mode 1777 /var/lib/muster /run/muster
-RUN printf '%s\n' '#!/bin/bash' \
-      '# Runs a program, or else a command of muster.' \
-      '[[ $1 == */* ]] || type -P -- "$1" >/dev/null || set -- muster "$@"' \
-      '[[ -O /run/muster && -k /run/muster && -w /run/muster ]] && chmod 755 /run/muster' \
-      '# The default config gives the socket to the group muster, which other users cannot do.' \
-      'if [[ " $(id -G) " != *" 101 "* && ! ($EUID == 0 && -O /var/lib/muster) &&' \
+    install --directory --owner muster --group muster --mode 755 /run/muster && \
+    install --directory --owner muster --group muster --mode 1777 /var/lib/muster && \
+    install --owner muster --group muster --mode 644 /dev/null /var/lib/muster/.muster-volume
+RUN printf '%s\n' \
+      '#!/usr/bin/env -S -u LC_ALL SAVED_LC_ALL=${LC_ALL} /bin/bash' \
+      '# Bash would warn about a missing locale, and sh would drop variables such as a.b.' \
+      '# A program takes precedence over a command of muster, except for the join of coreutils.' \
+      'case $1 in' \
+      '  "" | -* | help | join) set -- muster "$@" ;;' \
+      '  *) ! type -P "$1" >/dev/null && muster help "$1" &>/dev/null && set -- muster "$@" ;;' \
+      'esac' \
+      '# The default config gives the socket to the group muster. That requires membership,' \
+      '# or CAP_CHOWN or CAP_SETGID (0x41).' \
+      'capabilities=0x$(sed -n "s/^CapEff:\s*//p" /proc/self/status)' \
+      'if [[ " $(id -G) " != *" 101 "* && $((capabilities & 0x41)) == 0 &&' \
       '      -z $MUSTER_SOCKET_GROUP$MUSTER_CONFIG$MUSTER_DATA_DIR &&' \
       '      $* != *--config* && $* != *--data-dir* ]] &&' \
       '  grep -qsx "socket-group = \"muster\"" /etc/muster/muster.toml; then' \
       '  export MUSTER_SOCKET_GROUP=$(id -g)' \
       'fi' \
-      'exec "$@"' >/usr/local/bin/muster-entrypoint && chmod 755 /usr/local/bin/muster-entrypoint
+      'exec /usr/bin/env -u SAVED_LC_ALL ${SAVED_LC_ALL:+"LC_ALL=$SAVED_LC_ALL"} "$@"' \
+      >/usr/local/bin/muster-entrypoint && chmod 755 /usr/local/bin/muster-entrypoint
 ENV XDG_STATE_HOME=/var/lib
 VOLUME /var/lib/muster
 EXPOSE 7946/tcp 7946/udp

@@ -52,12 +52,24 @@ constexpr size_t kBytesMin = kMiB;
 constexpr size_t kBytesMax = 1024 * kMiB;
 
 // The container image cannot know its user, so its data directory is shared like /tmp. The owner
-// makes it private, and any other user gets a subdirectory, unless that would ignore a key file.
+// makes it private, and any other user gets a subdirectory, unless the owner has put a key there.
 bool NeedsOwnSubdirectory(const std::string& base) {
   struct stat info {};
+  struct stat keys {};
   return stat(base.c_str(), &info) == 0 && (info.st_mode & S_ISVTX) != 0 &&
          (info.st_mode & S_IWOTH) != 0 && info.st_uid != geteuid() &&
-         lstat((base + "/keys").c_str(), &info) != 0;
+         (lstat((base + "/keys").c_str(), &keys) != 0 || keys.st_uid != info.st_uid);
+}
+
+absl::StatusOr<std::string> DefaultDataDirectory(const Config& config, const std::string& base) {
+  std::string own = absl::StrCat(base, "/uid-", geteuid());
+  struct stat info {};
+  if (stat(own.c_str(), &info) != 0 && !NeedsOwnSubdirectory(base)) return base;
+  if (!config.key_file.empty() || lstat((base + "/keys").c_str(), &info) != 0) return own;
+  return Error(errors::kBadSetting, absl::StrCat("cannot use the key file ", base, "/keys"),
+               absl::StrCat("the data directory of user ", geteuid(), " is ", own),
+               absl::StrCat("move the file to ", own, "/keys"))
+      .WithKind(errors::Kind::kFailedPrecondition);
 }
 
 absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, Settings* settings) {
@@ -73,8 +85,8 @@ absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, S
     if (settings->advertise.is_loopback()) {
       absl::StrAppend(&settings->data_dir, "/", member::IpAsWord(settings->advertise), "_",
                       settings->advertise.port());
-    } else if (NeedsOwnSubdirectory(host.data_base)) {
-      absl::StrAppend(&settings->data_dir, "/uid-", geteuid());
+    } else {
+      MUSTER_ASSIGN_OR_RETURN(settings->data_dir, DefaultDataDirectory(config, host.data_base));
     }
   }
   const std::string own_socket = settings->data_dir + "/agent.sock";

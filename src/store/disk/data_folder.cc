@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -61,17 +62,53 @@ std::vector<std::filesystem::path> EntriesOfOthers(const std::string& folder) {
   return found;
 }
 
-// The container image shares /var/lib/muster with all users, until its owner runs an agent there.
-bool IsUnclaimedVolume(const std::string& path) {
+// The container image shares its volume with all users, until the owner runs an agent there. A
+// marker file distinguishes it from /tmp. A tmpfs in its place inherits the mode, but not the file.
+bool IsSharedVolume(const std::filesystem::path& path) {
   struct stat info {};
-  return path.ends_with("/lib/muster") && stat(path.c_str(), &info) == 0 &&
-         info.st_uid == geteuid() && (info.st_mode & S_ISVTX) != 0;
+  if (stat(path.c_str(), &info) != 0 || (info.st_mode & S_ISVTX) == 0) return false;
+  std::error_code error;
+  struct stat marker {};
+  return (lstat((path / ".muster-volume").c_str(), &marker) == 0 && marker.st_uid == info.st_uid) ||
+         std::filesystem::equivalent(path, "/var/lib/muster", error);
+}
+
+// The shared volume that is or contains `path`, or an empty path.
+std::filesystem::path FindSharedVolume(std::filesystem::path path) {
+  for (; path.has_relative_path(); path = path.parent_path()) {
+    if (IsSharedVolume(path)) return path;
+  }
+  return {};
+}
+
+bool IsOwnedByThisUser(const std::filesystem::path& path) {
+  struct stat info {};
+  return stat(path.c_str(), &info) == 0 && info.st_uid == geteuid();
+}
+
+// A start with the wrong --user would otherwise get a new identity, and no encryption key.
+absl::Status CheckUserOfVolume(const std::filesystem::path& volume) {
+  constexpr std::string_view kPrefix = "uid-";
+  std::error_code error;
+  for (auto it = std::filesystem::directory_iterator(volume, error);
+       !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+    const std::string name = it->path().filename().string();
+    uid_t user = 0;
+    if (name.starts_with(kPrefix) && absl::SimpleAtoi(name.substr(kPrefix.size()), &user) &&
+        user != geteuid()) {
+      return Error(errors::kPathNotTrusted,
+                   absl::StrCat("cannot use the volume ", volume.string(), " as user ", geteuid()),
+                   absl::StrCat("user ", user, " has its data in ", it->path().string()),
+                   absl::StrCat("start the container with --user ", user, ", or use a new volume"));
+    }
+  }
+  return absl::OkStatus();
 }
 
 // True if the folder is empty, or an agent alone has used it before. We do not change the mode of
 // any other folder, such as /tmp.
 bool IsOurs(const std::string& path) {
-  if (IsUnclaimedVolume(path)) return true;
+  if (IsSharedVolume(path) && IsOwnedByThisUser(path)) return true;
   if (access((path + "/lock").c_str(), F_OK) == 0) return EntriesOfOthers(path).empty();
   std::error_code error;
   return std::filesystem::is_empty(path, error) && !error;
@@ -108,6 +145,8 @@ int MakeDurably(const std::string& path, mode_t mode) {
 // Creates `path` and its parents, unless they exist. `is_in_use`: by the previous program of this
 // process. Its group then keeps its access, and no chmod() waits for a frozen disk.
 absl::Status MakeFolder(const std::string& path, bool is_in_use) {
+  const std::filesystem::path volume = is_in_use ? "" : FindSharedVolume(path);
+  MUSTER_RETURN_IF_ERROR(CheckUserOfVolume(volume));
   for (size_t slash = path.find('/', 1); slash != std::string::npos;
        slash = path.find('/', slash + 1)) {
     const std::string parent = path.substr(0, slash);
@@ -131,8 +170,11 @@ absl::Status MakeFolder(const std::string& path, bool is_in_use) {
                      geteuid(), " ", ShellWord(path)));
   }
   if (stat(path.c_str(), &info) != 0) return Failure("cannot read the data directory", path, errno);
-  const absl::Status trusted = CheckDataFolder(path, info, geteuid());
-  return trusted.ok() ? CheckFiles(path) : trusted;
+  MUSTER_RETURN_IF_ERROR(CheckDataFolder(path, info, geteuid()));
+  if (IsOwnedByThisUser(volume) && chmod(volume.c_str(), kFolderMode) != 0 && errno != EROFS) {
+    return Failure("cannot set the mode of the volume", volume.string(), errno);
+  }
+  return CheckFiles(path);
 }
 
 // Opens the file to lock, or returns -1. On a disk that cannot be written, an old file will do, or
@@ -226,6 +268,7 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
 absl::Status DataFolder::Check(const std::string& path, int own_lock) {
   const std::string lock_path = path + "/lock";
   if (IsFile(own_lock, lock_path)) return absl::OkStatus();
+  MUSTER_RETURN_IF_ERROR(CheckUserOfVolume(FindSharedVolume(path)));
   struct stat info {};
   if (stat(path.c_str(), &info) != 0) {
     int error = errno;

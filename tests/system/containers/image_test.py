@@ -9,6 +9,7 @@ from tests.system.containers.case import IMAGE
 from tests.system.containers.case import PAGE
 from tests.system.containers.case import ContainerTest
 
+VOLUME = "/var/lib/muster"
 WAIT = f"muster wait {TIMEOUT} --for"
 
 
@@ -64,11 +65,33 @@ class ImageTest(ContainerTest):
         self.node.run("chown 100 cluster.key")
         self.start_agent("--entrypoint muster -v $PWD/cluster.key:/var/lib/muster/keys", "agent")
         assert "on, key" in self.node.run("docker exec --user 1000:101 muster muster status")
-        self.start_agent(socket_flags("Agent"), "muster agent")
+        self.start_agent(f"--entrypoint muster {socket_flags('Agent')}", "agent")
         assert self.node.run("docker exec muster stat -c %a /var/lib/muster /run/muster") == (
             "700\n755")
         assert "box" in self.node.run(
             f"docker run --rm --user 1000 {socket_flags('Application')} {IMAGE} muster members")
+
+    def test_root_keeps_the_group_of_the_socket_and_can_switch_users(self):
+        for command in ("setpriv --reuid muster --regid muster --init-groups muster agent",
+                        "sh -c 'chown 0 /var/lib/muster; exec muster agent'"):
+            self.start_agent("--user 0", command)
+            assert self.node.run(f"docker exec muster stat -c %g {VOLUME}/agent.sock") == "101"
+
+    def test_a_volume_with_a_key_becomes_private_at_any_path(self):
+        self.node.run(f"""docker run --rm --interactive --volume data:{VOLUME} {IMAGE} \
+            install -m 600 /dev/stdin {VOLUME}/keys <cluster.key; chown 100 cluster.key""")
+        for path, mounts in (("/data", "-v data:/data"), (
+                VOLUME, f"--tmpfs {VOLUME}:uid=100 -v $PWD/cluster.key:{VOLUME}/keys")):
+            self.start_agent(
+                f"{mounts} -e MUSTER_DATA_DIR={path}/ -e MUSTER_AGENT={path}/agent.sock")
+            assert self.node.run(f"docker exec muster stat -c %a {path}") == "700"
+
+    def test_the_entry_point_distinguishes_programs_and_preserves_the_environment(self):
+        run = f"docker run --rm --network none -e LC_ALL=en_US.UTF-8 -e a.b=c {IMAGE}"
+        assert self.node.run(f"{run} printenv LC_ALL a.b 2>&1") == "en_US.UTF-8\nc"
+        assert self.node.run(f"{run} missing || echo $?") == "127"
+        assert "muster join" in self.node.run(f"{run} join --help")
+        assert "muster keys" in self.node.run(f"{run} keys list --help")
 
 
 class ComposeTest(ContainerTest):
