@@ -60,6 +60,9 @@ class KubernetesTest(ContainerTest):
         # The secret has changed, but the key on the pod's volume is even newer.
         self.node.run("\n".join([rotate, update_secret, rotate, "kubectl delete pod web-1"]))
         self.expect_instances(3)
+        # After a rollback, the manifest of 1.0.0 restores the secret unless this file matches it.
+        assert self.node.run("kubectl exec web-1 -c muster -- cat /var/lib/muster/secret.sum") == (
+            self.node.run("sha256sum <cluster.key").replace("-", "/key/keys"))
 
         # Two pods miss a rotation, and start after the secret's update.
         self.scale(1)
