@@ -35,5 +35,5 @@ const plain = await features(fetch, 'http://127.0.0.1/');
 const own = await features(muster.fetch.bind(muster), 'http://web/');
 assert.deepEqual(Object.keys(own).filter((name) => own[name]), []);
 assert.deepEqual(Object.keys(plain).filter((name) => !plain[name]),
-  process.version.startsWith('v18.') ? ['byobReader'] : []);
+  process.version.startsWith('v18.') ? ['referrer', 'byobReader'] : []);
 process.exit();
