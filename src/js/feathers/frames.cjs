@@ -8,19 +8,34 @@
 //
 // With the option `converge`, the line also has a `stamp` (see versions.cjs), which older packages
 // ignore. A stamp without a message has the number 0, so they skip its frame as a repeated one.
+//
+// A batch is one frame with several messages, which are all text or all bytes. Its line has
+// `entries`, with `[size in bytes, stamp]` for each message, and ends with BATCH_MARK. The mark is
+// not JSON, so packages before 1.1.0 log an error instead of deserializing a batch as one message.
 
 const { randomBytes } = require('node:crypto');
 
 const PART_BYTES = 60_000;
 const SENDERS_MAX = 10_000;
+const BATCH_MARK = ' batch';
+
+const isStamp = (stamp) => Number.isSafeInteger(stamp?.time);
 
 module.exports = class Frames {
+  static PART_BYTES = PART_BYTES;
+
   stamp; // of the frame that was unpacked last, if another process has sent it
+  #entries; // of that frame, if it is a batch
   #self = randomBytes(9).toString('base64url');
   #start = `{"from":"${this.#self}",`; // of each own frame
   #latest; // the `from` of the last frame
   #sent = 0;
   #senders = new Map(); // by `from`: its newest frame, and the parts of an unfinished message
+
+  /** @param {string} text */
+  static isWellFormed(text) {
+    return !/\p{Surrogate}/u.test(text);
+  }
 
   /** @returns {string} the start of each frame of this process, and of no other frame */
   get ownPrefix() {
@@ -31,7 +46,7 @@ module.exports = class Frames {
   pack(message, stamp) {
     const isText = typeof message === 'string';
     // Text is cheaper than bytes, which need base64. But the agent refuses half a surrogate pair.
-    if (isText && message.length * 3 <= PART_BYTES && !/\p{Surrogate}/u.test(message)) {
+    if (isText && Buffer.byteLength(message) <= PART_BYTES && Frames.isWellFormed(message)) {
       this.#sent += 1;
       const more = stamp ? `,"stamp":${JSON.stringify(stamp)}` : '';
       return [`${this.#start}"number":${this.#sent},"isText":1${more}}\n${message}`];
@@ -51,8 +66,36 @@ module.exports = class Frames {
     return frames;
   }
 
+  /** @param {{data: string | Buffer, entry: string}[]} items at most PART_BYTES in total */
+  packBatch(items) {
+    const parts = items.map(({ data }) => data);
+    const isText = typeof parts[0] === 'string';
+    this.#sent += 1;
+    const head = `${this.#start}"number":${this.#sent},"isText":${Number(isText)},`
+      + `"entries":[${items.map(({ entry }) => entry).join()}]}${BATCH_MARK}\n`;
+    return [isText ? head + parts.join('') : Buffer.concat([Buffer.from(head), ...parts])];
+  }
+
   packStamp(stamp) {
     return [`${this.#start}"number":0,"stamp":${JSON.stringify(stamp)}}\n`];
+  }
+
+  /** @returns {{data?: string | Buffer, stamp?: object}[]} the contents of any kind of frame */
+  unpackAll(frame) {
+    const data = this.unpack(frame);
+    if (data === undefined || !this.#entries) return [{ data, stamp: this.stamp }];
+    const bytes = Buffer.from(data);
+    let end = 0;
+    // Each message is a copy, because a slice that `converge` remembers would retain the batch.
+    return this.#entries.map(([size, stamp]) => {
+      const start = end;
+      end += size;
+      return {
+        data: typeof data === 'string'
+          ? bytes.toString('utf8', start, end) : Buffer.from(bytes.subarray(start, end)),
+        stamp: isStamp(stamp) ? stamp : undefined,
+      };
+    });
   }
 
   // Returns a message when its last frame arrives. Ignores own frames, and those that come twice.
@@ -62,9 +105,11 @@ module.exports = class Frames {
     if (isString && frame.startsWith(this.#start)) return undefined;
     const whole = isString ? frame : Buffer.from(frame);
     const end = whole.indexOf('\n');
-    const head = JSON.parse(whole.slice(0, end));
+    const line = whole.slice(0, end).toString();
+    const head = JSON.parse(line.endsWith(BATCH_MARK) ? line.slice(0, -BATCH_MARK.length) : line);
+    this.#entries = head.entries;
     const { from, number, first = number, last = number, isText } = head;
-    if (from !== this.#self && Number.isSafeInteger(head.stamp?.time)) this.stamp = head.stamp;
+    if (from !== this.#self && isStamp(head.stamp)) this.stamp = head.stamp;
     const sender = this.#senders.get(from) ?? { number: 0, parts: [] };
     if (from === this.#self || number <= sender.number) return undefined;
     const part = whole.slice(end + 1);

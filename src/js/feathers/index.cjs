@@ -4,6 +4,7 @@
 
 const { core, SYNC } = require('feathers-sync');
 
+const Batcher = require('./batcher.cjs');
 const Frames = require('./frames.cjs');
 const Outbox = require('./outbox.cjs');
 const Outgoing = require('./outgoing.cjs');
@@ -50,14 +51,7 @@ function receiver(app, { deserialize = JSON.parse }, { frames, versions, sendSta
       }
     }, GAP_MS).unref();
   };
-  return (event) => {
-    // An empty payload: another application has lost events.
-    if (event.type === 'gap' || event.payload.length === 0) {
-      gap(event, 'events from other applications were lost');
-      return;
-    }
-    const data = frames.unpack(event.payload);
-    const stamp = versions && frames.stamp;
+  const deliver = (data, stamp) => {
     if (stamp) sendStamp(versions.observe(stamp));
     if (data === undefined) return;
     const message = deserialize(data);
@@ -69,6 +63,20 @@ function receiver(app, { deserialize = JSON.parse }, { frames, versions, sendSta
     const [first, again] = versions.accept(stamp, message.event, data);
     if (first) emit(message);
     if (again) emit(deserialize(again));
+  };
+  return (event) => {
+    // An empty payload: another application has lost events.
+    if (event.type === 'gap' || event.payload.length === 0) {
+      gap(event, 'events from other applications were lost');
+      return;
+    }
+    for (const { data, stamp } of frames.unpackAll(event.payload)) {
+      try {
+        deliver(data, versions && stamp);
+      } catch (error) {
+        report(error); // The rest of a batch is still delivered.
+      }
+    }
   };
 }
 
@@ -89,6 +97,7 @@ function connect(app, options, versions) {
   const outbox = new Outbox(
     (payload) => muster.then((client) => client.send(key, payload, sending)), report);
   outbox.onUnsaved = () => app.emit('sync-unsaved');
+  const batcher = new Batcher(frames, outbox, options.batch);
 
   function onRetry(error, attempt) {
     if (attempt === 1) console.warn(`muster: ${error.message}; trying again`);
@@ -116,12 +125,15 @@ function connect(app, options, versions) {
     ready,
     send(message, stamp) {
       const data = serialize(message);
-      outbox.push(frames.pack(data, stamp));
+      batcher.add(data, stamp);
       // A serializer may reuse its buffer.
       if (stamp) versions.accept(stamp, message.event, data.buffer ? Buffer.from(data) : data);
     },
     pace: () => outbox.pace(),
-    close: () => outbox.close().then(() => stop.abort()),
+    close() {
+      batcher.close();
+      return outbox.close().then(() => stop.abort());
+    },
   };
 }
 

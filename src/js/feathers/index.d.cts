@@ -24,6 +24,12 @@ declare namespace sync {
      * A function returns the id of a record, or undefined for events that always arrive.
      */
     converge?: boolean | ((record: any, context: HookContext) => unknown);
+    /**
+     * Speeds up bursts by sending the records of one turn of the event loop in shared events of
+     * about 50 kB. Packages before 1.1.0 lose these records, so upgrade all applications first.
+     * Receivers do not need the option. The default is false.
+     */
+    batch?: boolean;
     /** The default is JSON. */
     serialize?: (message: object) => string | Uint8Array;
     deserialize?: (data: any) => object;

@@ -9,6 +9,9 @@ import sync from 'feathers-sync-muster';
 import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
 import { DEADLINE_MS, neverRetried, timed } from '../../../tools/examples/testing/timing.js';
 import released from './0.9.0/index.cjs';
+import syncOf1 from './1.0.0/index.cjs';
+
+const batching = (options) => sync({ ...options, batch: true });
 
 let cluster;
 before(async () => { cluster = await Cluster.start(2); });
@@ -33,6 +36,9 @@ async function pair(t, sender = sync, receiver = sync) {
 
 const VERSIONS = {
   'this version': [10_000, sync, sync],
+  batches: [10_000, batching, sync],
+  'a receiver of 1.0.0': [100, sync, syncOf1],
+  'a sender of 1.0.0': [100, syncOf1, batching],
   'a receiver of 0.9.0': [3_000, sync, released],
   'a sender of 0.9.0': [100, released, sync],
 };
@@ -49,34 +55,36 @@ for (const [name, [count, ...versions]] of Object.entries(VERSIONS)) {
   });
 }
 
-test('records are sent even while the caller loops without I/O', async (t) => {
-  const { notes, heard, arrive } = await pair(t);
-  let id = 0;
-  const end = Date.now() + DEADLINE_MS;
-  for (; heard.length === 0 && Date.now() < end; id += 1) await notes.create({ id });
-  assert.notEqual(heard.length, 0);
-  await arrive(id);
-});
-
-test('teardown waits for the records of a bulk call', async (t) => {
-  const errors = t.mock.method(console, 'error').mock;
-  // A teardown gives up if the agent accepts no event for 2 s.
-  await timed(t, { stallMs: 1_000, disk: true }, async (attempt) => {
-    const { here, notes, arrive } = await pair(attempt);
-    errors.resetCalls();
-    await notes.create(Array.from({ length: 3_000 }, (_, id) => ({ id })));
-    await here.teardown();
-    assert.deepEqual(errors.calls.map((call) => call.arguments.join(' ')), []);
-    await neverRetried(() => arrive(3_000));
+for (const [mode, sender] of [['', sync], [' (batch)', batching]]) {
+  test(`records are sent even while the caller loops without I/O${mode}`, async (t) => {
+    const { notes, heard, arrive } = await pair(t, sender);
+    let id = 0;
+    const end = Date.now() + DEADLINE_MS;
+    for (; heard.length === 0 && Date.now() < end; id += 1) await notes.create({ id });
+    assert.notEqual(heard.length, 0);
+    await arrive(id);
   });
-});
 
-test('if the agent dies in a burst, calls go on, and each record arrives once', async (t) => {
-  const { notes, arrive } = await pair(t);
-  for (let id = 0; id < 4_000; id += 1) {
-    await notes.create({ id });
-    if (id === 2_000) await cluster.kill(1);
-  }
-  await cluster.startAgent(1);
-  await arrive(4_000);
-});
+  test(`teardown waits for the records of a bulk call${mode}`, async (t) => {
+    const errors = t.mock.method(console, 'error').mock;
+    // A teardown gives up if the agent accepts no event for 2 s.
+    await timed(t, { stallMs: 1_000, disk: true }, async (attempt) => {
+      const { here, notes, arrive } = await pair(attempt, sender);
+      errors.resetCalls();
+      await notes.create(Array.from({ length: 3_000 }, (_, id) => ({ id })));
+      await here.teardown();
+      assert.deepEqual(errors.calls.map((call) => call.arguments.join(' ')), []);
+      await neverRetried(() => arrive(3_000));
+    });
+  });
+
+  test(`if the agent dies in a burst, calls go on, and records arrive once${mode}`, async (t) => {
+    const { notes, arrive } = await pair(t, sender);
+    for (let id = 0; id < 4_000; id += 1) {
+      await notes.create({ id });
+      if (id === 2_000) await cluster.kill(1);
+    }
+    await cluster.startAgent(1);
+    await arrive(4_000);
+  });
+}

@@ -104,6 +104,24 @@ for (const late of EVENTS.slice(0, 4)) {
   });
 }
 
+test('each record of a batch converges separately', async (t) => {
+  const options = { ...ON, batch: true };
+  const [a, b] = [await open(t, options), await open(t, options)];
+  a.emit('custom', old());
+  a.emit('patched', old());
+  a.emit('updated', old({ id: 2 }));
+  a.emit('removed', old({ id: 3 }));
+  withSkew(t, HOUR_MS, () => [1, 3].forEach((id) => b.emit('patched', fresh({ id }))));
+  await deliver(a, b);
+  await deliver(b, a);
+  assert.deepEqual(b.seen.slice(2), ['custom old', 'updated old', 'removed old', 'patched new']);
+  assert.equal(a.agent.log.filter(({ payload }) => payload.includes('"old"')).length, 1);
+  a.emit('patched', { id: 1, text: 'last' }); // The batch has advanced this host's clock.
+  await deliver(a, b);
+  assert.equal(b.seen.at(-1), 'patched last');
+  assert.deepEqual(a.shown, b.shown);
+});
+
 const SAME = {
   'the id 0': [[old({ id: 0 })], [fresh({ id: 0 })]],
   'an id as number and as text': [[old()], [fresh({ id: '1' })]],
@@ -153,6 +171,7 @@ test('a `converge` function identifies the record, and its exception loses no ev
 const MIXES = {
   'without the option': [{}, {}],
   'if only the sender has the option': [ON, {}],
+  'if only a sender of batches has the option': [{ ...ON, batch: true }, {}],
   'if only the receiver has the option': [{}, ON],
   'at a receiver of 0.11.0': [ON, { configure: released }],
   'from a sender of 0.11.0': [{ configure: released }, ON],

@@ -55,7 +55,7 @@ for (const [name, [Sender, Receiver]] of Object.entries(PAIRS)) {
     const here = new Sender();
     const there = new Receiver();
     const messages = ['', 'a\nb', '\u20ac'.repeat(20_000), LARGE, `.${LARGE}`, '\u{1f600}',
-      Buffer.from('text'), Buffer.from([255, 10]), 'last'];
+      Buffer.from('text'), Buffer.from([255, 10]), 'x'.repeat(60_000), 'last'];
     const frames = messages.flatMap((message) => here.pack(message)).map(carried);
     const arrived = [...frames, ...frames].map((frame) => there.unpack(frame));
     assert.deepEqual(arrived.filter((each) => each !== undefined), messages);
@@ -78,5 +78,6 @@ for (const Receiver of [Frames, FramesOf11, ReleasedFrames]) {
 test('a small message is text with a short head, unless the agent would refuse that', () => {
   const here = new Frames();
   assert.match(here.pack('a')[0], /^.{40,50}\na$/);
+  assert.equal(typeof here.pack('x'.repeat(60_000))[0], 'string');
   assert.ok(Buffer.isBuffer(here.pack('\ud800')[0]));
 });

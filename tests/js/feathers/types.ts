@@ -5,7 +5,9 @@ import sync from 'feathers-sync-muster';
 
 const app = feathers();
 app.configure(sync({ agent: 'unix:/run/agent.sock', params: ['user'], context: ['tenant'] }));
-sync({ converge: true });
+sync({ batch: true, converge: true });
+// @ts-expect-error: the size of a batch is fixed
+sync({ batch: 100 });
 sync({ converge: (record, { params }) => [params.tenant, record.id] });
 app.use('messages', { async create() { return {}; } });
 app.service('messages').hooks({

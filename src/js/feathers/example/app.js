@@ -11,7 +11,7 @@ const [port, agent] = process.argv.slice(2);
 
 const app = feathers();
 app.configure(socketio());
-app.configure(sync({ agent, converge: true })); // before the services
+app.configure(sync({ agent, batch: true, converge: true })); // before the services
 app.use('messages', memory());
 
 app.service('messages').hooks({
