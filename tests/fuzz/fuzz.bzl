@@ -1,6 +1,34 @@
 """Fuzz targets: one source file, built twice."""
 
-load("//tools/bazel:muster.bzl", "muster_cc_binary", "muster_cc_test")
+load("//tools/bazel:muster.bzl", "muster_cc_binary", "muster_cc_library")
+load("//tools/bazel:program_test.bzl", "muster_program_test")
+
+# Gives the entry points and the anonymous namespace of each target their own names.
+_JOIN = """(
+  echo '#include "tests/fuzz/replay.h"'
+  for file in $(SRCS); do
+    name=$$(basename $$file _fuzz.cc)
+    echo "#define LLVMFuzzerTestOneInput Run_$$name"
+    echo "#define Try Try_$$name"
+    echo "#line 1 \\"$$file\\""
+    sed -e "s|^namespace {$$|namespace { inline namespace $${name}_fuzz {|" \\
+        -e "s|^}  // namespace$$|} }|" $$file
+    echo "#undef LLVMFuzzerTestOneInput"
+    echo "#undef Try"
+    echo "const ReplayTarget target_$$name(\\"$$name\\", Run_$$name);"
+  done) > $@"""
+
+def muster_fuzz_replay(name):
+    """One program with all targets, which builds much faster than one for each."""
+    sources = native.glob(["*_fuzz.cc"])
+    native.genrule(name = name + "_targets", srcs = sources, outs = ["targets.cc"], cmd = _JOIN)
+    muster_cc_binary(
+        name = name,
+        testonly = True,
+        srcs = ["fuzz_target.h", "replay.cc", "replay.h", "targets.cc"],
+        apart = ["targets.cc"],
+        deps = [each.replace("_fuzz.cc", "_deps") for each in sources],
+    )
 
 def muster_fuzz_target(name, deps):
     """From NAME_fuzz.cc and corpus/NAME.
@@ -8,18 +36,15 @@ def muster_fuzz_target(name, deps):
     NAME_replay_test runs the committed corpus under any compiler. NAME_fuzz is the libFuzzer
     program; it needs clang, so only who names it builds it (see README.md).
     """
-    muster_cc_test(
+    muster_cc_library(name = name + "_deps", testonly = True, deps = deps)
+    muster_program_test(
         name = name + "_replay_test",
         # Thousands of runs, each of which sanitizers slow down.
         size = "medium",
-        srcs = [
-            name + "_fuzz.cc",
-            "fuzz_target.h",
-        ],
-        args = ["tests/fuzz/corpus/" + name],
+        program = ":replay",
+        args = [name, "tests/fuzz/corpus/" + name],
         data = native.glob(["corpus/" + name + "/**"]),
         tags = ["fuzz"],
-        deps = deps + [":replay"],
     )
     muster_cc_binary(
         name = name + "_fuzz",
