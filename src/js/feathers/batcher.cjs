@@ -3,6 +3,7 @@
 // The option `batch`: collects the messages of one turn of the event loop in shared frames.
 
 const { PART_BYTES, isWellFormed } = require('./frames.cjs');
+const { omitRepeat } = require('./repeats.cjs');
 
 const FULL_BYTES = 50_000; // a batch of this size is sent before the turn ends
 
@@ -41,12 +42,13 @@ module.exports = class Batcher {
       return;
     }
     const data = isText ? message : Buffer.from(message); // A serializer may reuse its buffer.
-    const size = Buffer.byteLength(data);
-    const entry = stamp ? JSON.stringify([size, stamp]) : `[${size}]`;
+    const [part, repeat] = isText ? omitRepeat(data) : [data];
+    const size = Buffer.byteLength(part);
+    const entry = JSON.stringify([size, stamp ?? 0, repeat ?? 0]);
     const bytes = size + entry.length + 1;
     const fits = this.#bytes + bytes <= PART_BYTES && typeof data === typeof this.#items[0]?.data;
     if (!fits) this.#flush();
-    this.#items.push({ data, stamp, entry });
+    this.#items.push({ data, stamp, part, entry });
     this.#bytes += bytes;
     if (this.#bytes >= FULL_BYTES) this.#flush();
     else this.#immediate ??= setImmediate(() => this.#flush());

@@ -10,10 +10,13 @@
 // ignore. A stamp without a message has the number 0, so they skip its frame as a repeated one.
 //
 // A batch is one frame with several messages, which are all text or all bytes. Its line has
-// `entries`, with `[size in bytes, stamp]` for each message, and ends with BATCH_MARK. The mark is
-// not JSON, so packages before 1.1.0 log an error instead of deserializing a batch as one message.
+// `entries`, with `[size in bytes, stamp or 0, repeat or 0]` for each message (see repeats.cjs),
+// and ends with BATCH_MARK. The mark is not JSON, so packages before 1.1.0 log an error instead of
+// deserializing a batch as one message.
 
 const { randomBytes } = require('node:crypto');
+
+const { restoreRepeat } = require('./repeats.cjs');
 
 const PART_BYTES = 60_000;
 const SENDERS_MAX = 10_000;
@@ -66,9 +69,9 @@ module.exports = class Frames {
     return frames;
   }
 
-  /** @param {{data: string | Buffer, entry: string}[]} items at most PART_BYTES in total */
+  /** @param {{part: string | Buffer, entry: string}[]} items at most PART_BYTES in total */
   packBatch(items) {
-    const parts = items.map(({ data }) => data);
+    const parts = items.map(({ part }) => part);
     const isText = typeof parts[0] === 'string';
     this.#sent += 1;
     const head = `${this.#start}"number":${this.#sent},"isText":${Number(isText)},`
@@ -87,12 +90,13 @@ module.exports = class Frames {
     const bytes = Buffer.from(data);
     let end = 0;
     // Each message is a copy, because a slice that `converge` remembers would retain the batch.
-    return this.#entries.map(([size, stamp]) => {
+    return this.#entries.map(([size, stamp, repeat]) => {
       const start = end;
       end += size;
       return {
         data: typeof data === 'string'
-          ? bytes.toString('utf8', start, end) : Buffer.from(bytes.subarray(start, end)),
+          ? restoreRepeat(bytes.toString('utf8', start, end), repeat)
+          : Buffer.from(bytes.subarray(start, end)),
         stamp: isStamp(stamp) ? stamp : undefined,
       };
     });

@@ -112,6 +112,24 @@ test('any two messages arrive as without the option, even if they resemble a bat
   assert.deepEqual(unpack(pack([batch])), [{ data: batch, stamp: undefined }]);
 });
 
+test('a batch holds each record once, but a listener gets two separate copies', async (t) => {
+  const { agent, here, there } = await pair(t);
+  const copies = [];
+  there.notes.on('created', (record, { result }) => copies.push(record, result));
+  await here.create('\u{1f600}first', 'second');
+  await there.sees('\u{1f600}first', 'second');
+  assert.deepEqual(agent.log[0].payload.match(/first|second/g), ['first', 'second']);
+  assert.deepEqual(copies[0], copies[1]);
+  assert.notEqual(copies[0], copies[1]);
+});
+
+test('a text that only resembles a repeated record is unchanged', () => {
+  const pieces = ['"data":', ',"context":{"path":', '"result":', '\u{1f600}', '\u{1f601}', ''];
+  const texts = range(5).reduce(
+    (starts) => starts.flatMap((start) => pieces.map((piece) => start + piece)), ['']);
+  assert.deepEqual(unpack(pack(texts)).map(({ data }) => data), texts);
+});
+
 test('the header counts toward the size of a batch', () => {
   for (const [count, stamp] of [[20_000], [2_000, STAMP]]) {
     const sent = pack(Array(count).fill(''), stamp);
@@ -121,9 +139,10 @@ test('the header counts toward the size of a batch', () => {
 });
 
 test('a batch of 1.1.0 is readable, and a repeated one is ignored', () => {
-  const batch = '{"from":"a","number":1,"isText":1,"entries":[[3],[1,{"time":7}]]} batch\n\u20acb';
+  const batch = '{"from":"a","number":1,"isText":1,"entries":[[4,0,[0,1,2]],[1,{"time":7},0]]}'
+    + ' batch\n\u20ac-b';
   assert.deepEqual(unpack([batch, batch]),
-    [{ data: '\u20ac', stamp: undefined }, { data: 'b', stamp: { time: 7 } }]);
+    [{ data: '\u20ac-\u20ac', stamp: undefined }, { data: 'b', stamp: { time: 7 } }]);
 });
 
 test('a binary serializer may reuse its buffer', async (t) => {
