@@ -1,23 +1,19 @@
-// The application: node app.mjs ADDRESS RECORDS. ADDRESS is that of Redis, or of an agent.
+// The application: node app.mjs ROLE ADAPTER ADDRESS RECORDS BYTES. BYTES is a record's JSON size.
 //
 // It creates the records when its parent says so. It tells the parent when it has all, or a fault.
 
 import { feathers } from '@feathersjs/feathers';
-import { MemoryService } from '@feathersjs/memory';
-import overRedis from 'feathers-sync';
-import overMuster from 'feathers-sync-muster';
 
-const RECORD_BYTES = 100; // as JSON
+import { ADAPTERS } from './adapters.mjs';
 
-const [address] = process.argv.slice(2);
-const records = Number(process.argv[3]);
+const [role, adapter, address] = process.argv.slice(2);
+const [records, bytes] = process.argv.slice(5).map(Number);
 const now = () => Number(process.hrtime.bigint() / 1000n) / 1e6; // the same in all processes
-const textOf = (id) => 'x'.repeat(RECORD_BYTES - '{"text":"","id":}'.length - `${id}`.length);
+const textOf = (id) => 'x'.repeat(bytes - '{"text":"","id":}'.length - `${id}`.length);
 
 const app = feathers();
-app.configure(
-  address.startsWith('redis:') ? overRedis({ uri: address }) : overMuster({ agent: address }));
-app.use('records', new MemoryService());
+app.configure(ADAPTERS[adapter](address, role === 'follower'));
+app.use('records', { create: async (record) => record });
 const service = app.service('records');
 
 let count = 0;
@@ -40,8 +36,11 @@ process.on('message', async (order) => {
     return;
   }
   const start = now();
-  for (let id = 0; id < records; id += 1) await service.create({ text: textOf(id) });
-  process.send({ start, created: now() });
+  for (let id = 0; id < records; id += 1) {
+    await service.create({ text: textOf(id), id });
+    if (id % 100 === 0) await new Promise(setImmediate); // Otherwise, only Muster would do I/O.
+  }
+  process.send({ start });
 });
 
 await app.setup();

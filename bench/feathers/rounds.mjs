@@ -3,22 +3,34 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
-import { Cluster, start, until } from '../testing/cluster.js';
+import { until } from '../testing/cluster.js';
+import { startJetStream, startMuster, startPubSub, startStreams } from './servers.mjs';
 
 const APP = fileURLToPath(new URL('app.mjs', import.meta.url));
-const AGENTS = ["the producer's agent", "the follower's agent", 'the third agent'];
+const SMALL_BYTES = 100;
 const MOST = { ofRedis: 3, ofShortRun: 12 };
 
 const settings = JSON.parse(process.argv[2]);
 
+const agents = () => startMuster(settings.binary);
+const KINDS = {
+  muster: { start: agents },
+  batch: { start: agents },
+  streams: { start: () => startStreams(settings.redis) },
+  trimmed: { start: () => startStreams(settings.redis) },
+  jetstream: { start: () => startJetStream(settings.nats) },
+  pubsub: { start: () => startPubSub(settings.redis), onlySmall: true },
+  long: { start: agents, adapter: 'muster', times: 10, onlySmall: true },
+  baseline: { start: () => startMuster(settings.baseline), adapter: 'muster', onlySmall: true },
+};
+
 class App {
   said = {};
 
-  constructor(name, address, records) {
-    this.child = fork(APP, [address, records]);
+  constructor(name, ...args) {
+    this.child = fork(APP, [name, ...args]);
     this.child.on('message', (message) => Object.assign(this.said, message));
     this.ended = once(this.child, 'exit');
     this.ended.then(() => { this.said.fault ??= 'it has ended'; });
@@ -53,55 +65,37 @@ class App {
 // Of all threads, in user space and kernel.
 function cpuSeconds(pid) {
   const ns = (task) => parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'ascii'), 10);
-  return readdirSync(`/proc/${pid}/task`).reduce((sum, task) => sum + ns(task), 0) / 1e9;
+  return readdirSync(`/proc/${pid}/task`).reduce((total, task) => total + ns(task), 0) / 1e9;
 }
 
 function peakMib(pid) {
   return /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'ascii'))[1] / 1024;
 }
 
-// `servers`: process ids by name.
-async function measure(addresses, servers, records) {
-  const apps = ['producer', 'follower'].map((name, at) => new App(name, addresses[at], records));
+const sum = (values) => values.reduce((total, value) => total + value, 0);
+
+async function measure({ start, adapter, records, bytes }) {
+  const { addresses, pids, stop } = await start();
+  const apps = ['producer', 'follower'].map(
+    (name, at) => new App(name, adapter, addresses[at] ?? addresses[0], records, bytes));
   const [producer, follower] = apps;
   try {
     for (const app of apps) await app.says('isReady');
-    const pids = Object.entries(
-      { producer: producer.child.pid, follower: follower.child.pid, ...servers });
-    const before = pids.map(([, pid]) => cpuSeconds(pid));
+    const groups = [[producer.child.pid], [follower.child.pid], pids];
+    const before = groups.map((group) => sum(group.map(cpuSeconds)));
     producer.child.send('create');
     const end = await follower.says('end');
-    const usage = Object.fromEntries(pids.map(([name, pid], at) => (
-      [name, { us: (cpuSeconds(pid) - before[at]) / records * 1e6, mib: peakMib(pid) }])));
+    const usage = groups.map((group, at) => ({
+      us: (sum(group.map(cpuSeconds)) - before[at]) / records * 1e6,
+      mib: sum(group.map(peakMib)),
+    }));
     const begin = await producer.says('start');
     await producer.says('end'); // over Redis, it can get its own records after the follower
     follower.check();
-    return { seconds: end - begin, loop: producer.said.created - begin, usage };
+    return { seconds: end - begin, usage };
   } finally {
     for (const app of apps) await app.stop();
-  }
-}
-
-async function overRedis(records) {
-  const server = await start(settings.redis,
-    ['--bind', '127.0.0.1', '--save', '', '--dir', tmpdir()], /Ready to accept/);
-  try {
-    const address = 'redis://127.0.0.1:6379';
-    return await measure([address, address], { Redis: server.pid }, records);
-  } finally {
-    await server.stop();
-  }
-}
-
-async function overMuster(program, records) {
-  Cluster.program = program;
-  const cluster = await Cluster.start(3);
-  try {
-    const addresses = [1, 2, 3].map((number) => cluster.address(number));
-    const agents = Object.fromEntries(AGENTS.map((name, at) => [name, cluster.agent(at + 1).pid]));
-    return await measure(addresses, agents, records);
-  } finally {
-    await cluster.stop();
+    await stop();
   }
 }
 
@@ -115,57 +109,59 @@ function printTable(head, rows) {
   console.log(['', line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n'));
 }
 
-function report(kinds) {
+function printRuns(cases) {
   const spread = (values) => [Math.min(...values), median(values), Math.max(...values)]
     .map((value) => value.toFixed(2)).join(' / ');
-  printTable(['run', 'until the follower has all', "the producer's loop"],
-    kinds.map(({ name, runs }) => [name,
-      `${spread(runs.map(({ seconds }) => seconds))} s`,
-      `${median(runs.map(({ loop }) => loop)).toFixed(2)} s`]));
-  const processes = new Set(kinds.flatMap(({ runs }) => Object.keys(runs[0].usage)));
-  printTable(['CPU for a record; peak memory', ...kinds.map(({ name }) => name)],
-    [...processes].map((name) => [name, ...kinds.map(({ runs }) => {
-      const of = (field) => median(runs.map(({ usage }) => usage[name][field])).toFixed(0);
-      return name in runs[0].usage ? `${of('us')} us; ${of('mib')} MiB` : '';
-    })]));
-
-  const [redis, short, long] = kinds.map(({ runs }) => median(runs.map(({ seconds }) => seconds)));
-  const ratios = [['Muster / Redis', short / redis, MOST.ofRedis],
-    ['ten times the records', long / short, MOST.ofShortRun]];
-  console.log();
-  for (const [name, ratio, most] of ratios) {
-    const verdict = settings.short ? 'not judged' : `${ratio <= most ? 'ok' : 'FAILED'}`;
-    console.log(`${name}: ${ratio.toFixed(2)} times as long; at most ${most}: ${verdict}`);
-  }
-  if (settings.baseline) {
-    const cpuOf = ({ usage }) => AGENTS.reduce((sum, name) => sum + usage[name].us, 0);
-    const [own, other] = [kinds[1], kinds[3]].map(({ runs }) => median(runs.map(cpuOf)));
-    console.log(`CPU of the three agents: ${own.toFixed(1)} us for a record; `
-      + `${(own / other).toFixed(2)} times that of the baseline`);
-  }
-  return settings.short || ratios.every(([, ratio, most]) => ratio <= most);
+  printTable(['records', 'run', 'seconds', 'producer', 'follower', 'all servers'],
+    cases.map(({ load, kind, runs }) => [load, kind, spread(runs.map(({ seconds }) => seconds)),
+      ...[0, 1, 2].map((at) => {
+        const of = (field) => median(runs.map(({ usage }) => usage[at][field])).toFixed(0);
+        return `${of('us')} us; ${of('mib')} MiB`;
+      })]));
 }
 
-const kinds = [
-  ['Redis', overRedis, 1],
-  ['Muster', (records) => overMuster(settings.binary, records), 1],
-  ['Muster', (records) => overMuster(settings.binary, records), 10],
-  settings.baseline && ['baseline', (records) => overMuster(settings.baseline, records), 1],
-].filter(Boolean).map(([name, run, times]) => ({
-  name: `${name}, ${(settings.records * times).toLocaleString('en')}`,
-  run: () => run(settings.records * times),
-  runs: [],
+// Returns whether the ratios are within their limits.
+function printRatios(cases) {
+  const time = (kind, bytes) => median(cases
+    .filter((each) => each.kind === kind && each.bytes === bytes)
+    .flatMap(({ runs }) => runs.map(({ seconds }) => seconds))); // NaN if it did not run
+  const ratio = ([own, other], bytes = SMALL_BYTES) => time(own, bytes) / time(other, bytes);
+  const pairs = ['streams', 'trimmed', 'jetstream', 'pubsub', 'baseline']
+    .flatMap((other) => [['muster', other], ['batch', other]])
+    .filter((pair) => settings.sizes.some((bytes) => ratio(pair, bytes)));
+  printTable(['ratio of the times', ...settings.sizes.map((bytes) => `${bytes} B`)],
+    pairs.map((pair) => [pair.join(' / '), ...settings.sizes
+      .map((bytes) => (ratio(pair, bytes) ? ratio(pair, bytes).toFixed(2) : ''))]));
+
+  const limits = [[['muster', 'pubsub'], MOST.ofRedis], [['long', 'muster'], MOST.ofShortRun]]
+    .filter(([pair]) => ratio(pair));
+  console.log();
+  for (const [pair, most] of limits) {
+    const verdict = settings.short ? 'not judged' : `${ratio(pair) <= most ? 'ok' : 'FAILED'}`;
+    console.log(`${pair.join(' / ')}: ${ratio(pair).toFixed(2)}; at most ${most}: ${verdict}`);
+  }
+  return settings.short || limits.every(([pair, most]) => ratio(pair) <= most);
+}
+
+const cases = settings.sizes.flatMap((bytes) => settings.runs.flatMap((kind) => {
+  const { start, adapter = kind, times = 1, onlySmall } = KINDS[kind];
+  if (onlySmall && bytes !== SMALL_BYTES) return [];
+  const records = Math.ceil(settings.records * times / (bytes > SMALL_BYTES ? 10 : 1));
+  const load = `${records.toLocaleString('en')} of ${bytes} B`;
+  return [{ kind, load, start, adapter, records, bytes, runs: [] }];
 }));
 let isPassed = false;
 try {
+  if (cases.length === 0) throw new Error(`these runs need --sizes ${SMALL_BYTES}`);
   for (let round = 0; round < settings.rounds; round += 1) {
-    for (const { name, run, runs } of round % 2 ? [...kinds].reverse() : kinds) {
-      process.stderr.write(`round ${round + 1}: ${name}: `);
-      runs.push(await run());
-      process.stderr.write(`${runs.at(-1).seconds.toFixed(2)} s\n`);
+    for (const each of round % 2 ? [...cases].reverse() : cases) {
+      process.stderr.write(`round ${round + 1}: ${each.kind}, ${each.load}: `);
+      each.runs.push(await measure(each));
+      process.stderr.write(`${each.runs.at(-1).seconds.toFixed(2)} s\n`);
     }
   }
-  isPassed = report(kinds);
+  printRuns(cases);
+  isPassed = printRatios(cases);
 } catch (error) {
   console.error(`FAILED: ${error.message}`);
 }
