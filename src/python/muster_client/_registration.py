@@ -39,10 +39,9 @@ class Registration(Resource):
                        "runs no background threads; add --enable-threads, or use 'muster run'")
         self._run_in_background(self._keep_holding)
         if not self._is_deferred:
-            watch_greenlets(self._scope.canceled, lambda: self._agent.warn(
-                f"{service} may lose its registration, because the thread that registered it has "
-                "run no greenlets for a minute; register in a thread that yields to gevent, or "
-                "use 'muster run' if this is the master of 'gunicorn --preload'"))
+            watch_greenlets(lambda: self.closed, lambda: agent.warn(
+                f"{service} may lose its registration, because this process has run no greenlets "
+                "for a minute; if it is the master of 'gunicorn --preload', use 'muster run'"))
 
     @property
     def is_registered(self) -> bool:

@@ -9,15 +9,12 @@ from . import _uwsgi
 from ._agent import Agent, Backoff, Tags, as_muster_error, tag_filter
 from ._balancer import Balancer
 from ._lifetime import Resource
-from ._threads import (
-    Flag, greenlets_may_stall, spawn_in_main_thread, start_event_loop, threads_are_green,
-    threads_stall,
-)
+from ._threads import Flag, threads_are_green, threads_stall
 from ._types import Instance, Json, Listing, MusterError, ResolveError, parse_instance
 
 FIRST_LIST_TIMEOUT = 5.0
 REFRESH_TIMEOUT = 1.0  # if there is a list, but it may be stale
-# If the background thread is missing or has stalled, callers refresh the list.
+# Without a background thread, callers refresh the list.
 REFRESH_INTERVAL = 0.5  # half of the default drain
 REFRESH_PAUSE = 10.0  # after a timeout, so that a frozen agent delays few calls
 
@@ -55,19 +52,19 @@ class Resolver(Resource):
         self._ready = Flag()
         if is_current:
             self._ready.set()
-        self._deadline = self._refresh_at = self._requested_at = 0.0
+        self._deadline = self._refresh_at = 0.0
         self._backoff = Backoff(self._agent, self._scope)
         self._has_thread = not (threads_stall() or _uwsgi.is_parent())
-        self._callers_refresh = not self._has_thread or greenlets_may_stall()
         if self._has_thread:
             pid = os.getpid()
-            start = spawn_in_main_thread if greenlets_may_stall() else self._run_in_background
-            start(lambda: self._follow(pid))
+            self._run_in_background(lambda: self._follow(pid))
 
     def _wait(self) -> None:
-        while (seconds := self._time_to_wait()) > 0:
-            self._ready.wait(min(seconds, REFRESH_INTERVAL))
-        if not self._last_good:
+        while (seconds := self._time_to_wait()) > 0 and not self._has_thread:
+            time.sleep(min(seconds, REFRESH_INTERVAL))
+        if seconds > 0:
+            self._ready.wait(seconds)
+        elif not self._last_good:
             time.sleep(0)  # A caller that retries in a loop must not starve other greenlets.
 
     async def _wait_async(self) -> None:
@@ -80,7 +77,7 @@ class Resolver(Resource):
         if self.closed:
             return 0
         self._deadline = self._deadline or time.monotonic() + self._timeout()
-        if self._callers_refresh and time.monotonic() >= self._refresh_at:
+        if not self._has_thread and time.monotonic() >= self._refresh_at:
             self._refresh()
         return 0 if self._ready.is_set() else self._deadline - time.monotonic()
 
@@ -114,9 +111,8 @@ class Resolver(Resource):
                 self._ready.set()
                 return
             try:
-                requested_at = time.monotonic()
-                body = self._agent.poll("services", self._query, last, self._scope)
-                last = body if self._update(body, requested_at) else None
+                last = self._agent.poll("services", self._query, last, self._scope)
+                self._update(last)
             except Exception as error:
                 last = None
                 if os.getpid() == pid:
@@ -124,33 +120,23 @@ class Resolver(Resource):
                     self._backoff.pause(self._error)
 
     def _refresh(self) -> None:
-        start_event_loop()
-        pause, requested_at = REFRESH_INTERVAL, time.monotonic()
+        pause = REFRESH_INTERVAL
+        timeout = self._timeout()
         try:
-            if not self._scope.awaits_response():  # An unanswered query means no change.
-                body = self._agent.call("GET", "services", self._query, timeout=self._timeout())
-                self._update(body, requested_at)
+            self._update(self._agent.call("GET", "services", self._query, timeout=timeout))
         except MusterError as error:
             self._fail(error)
             if error.code == "timeout":
                 pause = REFRESH_PAUSE
-        self._postpone_refresh(pause)
-
-    def _postpone_refresh(self, seconds: float) -> None:
-        self._refresh_at = max(self._refresh_at, time.monotonic() + seconds)
+        self._refresh_at = time.monotonic() + pause
 
     def _fail(self, error: MusterError) -> None:
-        self._postpone_refresh(REFRESH_INTERVAL)
         self._error, self._warning = error, str(error)
         if self._last_good or not error.is_temporary:
             self._ready.set()
         self._backoff.report(error)
 
-    def _update(self, body: Json, requested_at: float) -> bool:
-        """Applies a response, unless the response to a later request has been applied."""
-        if requested_at < self._requested_at:
-            return False
-        self._requested_at = requested_at
+    def _update(self, body: Json) -> None:
         self._warning = body["warning"]
         has_instances = self._last_good and self._last_good.instances
         if body.get("keep_last") and (has_instances or not body["services"]):
@@ -163,7 +149,6 @@ class Resolver(Resource):
         if self._last_good:
             self._ready.set()
         self._backoff.reset()
-        return True
 
     def _before_fork(self) -> None:
         # A parent that runs no greenlets, as in gunicorn 25, leaves the next list unread.

@@ -1,12 +1,10 @@
 """Background threads, which are greenlets after the monkey patching of gevent or eventlet."""
 
 import _thread
-import gc
 import inspect
 import os
 import sys
 import threading
-import time
 from contextlib import suppress
 from functools import partial
 from typing import Any, Callable
@@ -25,22 +23,6 @@ def threads_are_green() -> bool:
 def threads_stall() -> bool:
     """Whether background threads run only while the process handles a request."""
     return _uwsgi.blocks_threads() and not threads_are_green()
-
-
-def greenlets_may_stall() -> bool:
-    """Whether the caller is outside gevent's main thread, and so may end or idle in a pool."""
-    return ("gevent.monkey" in sys.modules and threads_are_green()
-            and threading.get_native_id() != os.getpid())
-
-
-def start_event_loop() -> None:
-    """Starts gevent's loop outside the main thread, before a request does so from a deep stack.
-
-    If the loop wakes during the exit, Python unwinds the frames that started it. Deep frames are
-    more likely to have been overwritten, which crashes greenlet 2.
-    """
-    if greenlets_may_stall() and not sys.modules["gevent"].get_hub():
-        sys.modules["gevent"].sleep(0.001)
 
 
 def socket_owner() -> int:
@@ -91,82 +73,88 @@ class Flag:
             self._wakers.remove(wake)
 
 
-class GeventThread:
-    """Work outside the main thread, where greenlet 2 can crash if it runs while Python exits."""
+class NativeThread:
+    """A native thread under gevent. greenlet 2 can crash if it runs while Python exits."""
 
     def __init__(self, target: Callable[[], object]) -> None:
-        self._pid, self._is_running = os.getpid(), True
-        self._hub = sys.modules["gevent"].get_hub() if threads_are_green() else None
-        self._native_id = 0 if self._hub is None else threading.get_native_id()
-        _thread.start_new_thread(self._run, (target,))
+        start, allocate_lock, self._get_ident = sys.modules["gevent.monkey"].get_original(
+            "_thread", ["start_new_thread", "allocate_lock", "get_ident"])
+        self._pid, self._running = os.getpid(), allocate_lock()
+        self._running.acquire()
+        self._ident = start(self._run, (target,))
 
     def join(self) -> None:
         """Never yields, because gevent may call a signal handler in its event loop."""
-        if self._pid != os.getpid() or self._native_id == threading.get_native_id():
-            return
-        sleep = sys.modules["gevent.monkey"].get_original("time", "sleep")
-        deadline = time.monotonic() + JOIN_TIMEOUT
-        while self._is_running and self._can_run() and time.monotonic() < deadline:
-            sleep(0.001)
-
-    def _can_run(self) -> bool:
-        """A greenlet runs only while the code that started its event loop is suspended."""
-        return self._hub is None or getattr(self._hub.parent, "gr_frame", None) is not None
+        can_end = self._pid == os.getpid() and self._ident != self._get_ident()
+        if can_end and self._running.acquire(timeout=JOIN_TIMEOUT):
+            self._running.release()
 
     def _run(self, target: Callable[[], object]) -> None:
-        self._native_id = threading.get_native_id()
+        gevent = sys.modules["gevent"]
         try:
-            target()
+            if threads_are_green():
+                # At exit, Python unwinds the event loop's stack, including the frames that started
+                # the loop. These stay intact only if this greenlet does nothing else.
+                gevent.spawn(target).join()
+            else:
+                target()
         finally:
-            self._is_running = False
+            if threads_are_green():
+                gevent.get_hub().destroy()  # Its descriptors would stay open.
+            self._running.release()
 
 
-def spawn(target: Callable[[], object]) -> GeventThread | None:
-    """Starts what threading.Thread would: after patching, a greenlet in the caller's thread.
+def _greenlet_starter() -> Callable[..., object] | None:
+    """Returns gevent's start_new_thread for the main thread, if the caller is it or its pool.
 
-    Another thread may never yield, and a new one can crash greenlet 2 when Python exits.
-    This never yields to other greenlets, because in a fork handler they would repeat their work.
+    No other thread is certain to keep running its greenlets.
     """
+    if not threads_are_green():
+        return None
+    if threading.get_native_id() == os.getpid():
+        return _thread.start_new_thread
+    pool_owner = getattr(sys.modules["gevent"].getcurrent(), "_hub", None)
+    if pool_owner is not None and pool_owner.main_hub:
+        return partial(pool_owner.loop.run_callback_threadsafe, _thread.start_new_thread)
+    return None
+
+
+def spawn(target: Callable[[], object]) -> NativeThread | None:
+    """Never yields to other greenlets, because in a fork handler they would repeat their work."""
     # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
-    if greenlets_may_stall() or ("gevent.monkey" in sys.modules and not threads_are_green()):
-        return GeventThread(target)
-    if threads_are_green():
+    if "gevent.monkey" in sys.modules:
+        if not (start := _greenlet_starter()):
+            return NativeThread(target)
+        start(target, ())
+    elif threads_are_green():
         _thread.start_new_thread(target, ())
     else:
         threading.Thread(target=target, name="muster", daemon=True).start()
     return None
 
 
-def spawn_in_main_thread(target: Callable[[], object]) -> None:
-    """Starts a greenlet where it cannot crash the exit. It may never run."""
-    hub_class = sys.modules["gevent.hub"].Hub
-    for hub in gc.get_referrers(hub_class):  # gevent has no API for another thread's hub.
-        if type(hub) is hub_class and getattr(hub, "loop", None) is not None and hub.main_hub:
-            hub.loop.run_callback_threadsafe(_thread.start_new_thread, target, ())
-            return
-
-
-def watch_greenlets(done: Flag, on_stall: Callable[[], object]) -> None:
-    """Calls `on_stall` from a native thread whenever this one runs no greenlet for a minute."""
+def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object]) -> None:
+    """Calls `on_stall` once, from a native thread, if gevent runs no greenlet for a minute."""
     monkey = sys.modules.get("gevent.monkey")
-    if not monkey or not threads_are_green():
+    if not monkey or not _greenlet_starter():
         return
-    pid = os.getpid()
     sleep = monkey.get_original("time", "sleep")
     missed = 0  # This is a count, so that a suspended process causes no false alarm.
 
     def tick() -> None:
         nonlocal missed
-        while not done.wait(STALL_CHECK_INTERVAL) and os.getpid() == pid:
+        while not is_done():
             missed = 0
+            sys.modules["gevent"].sleep(STALL_CHECK_INTERVAL)
 
     def check() -> None:
         nonlocal missed
-        while not done.is_set():
-            if missed == STALL_CHECKS:
-                on_stall()
-            missed += 1
+        while missed < STALL_CHECKS:
             sleep(STALL_CHECK_INTERVAL)
+            if is_done():
+                return
+            missed += 1
+        on_stall()
 
     spawn(tick)
     monkey.get_original("_thread", "start_new_thread")(check, ())

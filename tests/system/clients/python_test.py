@@ -1,7 +1,5 @@
 """What only the Python client has, such as forks, `with` blocks and asyncio cancellation."""
 
-import os
-
 from tests.harness import rack
 from tests.system.clients import python_programs
 from tests.system.clients.python_programs import DEBIAN_PYTHON, SERVER_PYTHON
@@ -362,14 +360,14 @@ class PythonTest(python_programs.ProgramTest):
                 for read in use, create:
                     gevent.spawn_later(0.05, muster.send, name, read.__name__)
                     assert read(next, events).text == read.__name__
-                create(until, lambda: len(handled) == 2)
+                until(lambda: len(handled) == 2)
                 assert held.is_registered
                 reader = gevent.spawn(create, list, events)
                 use(muster.close)
                 assert (reader.get(), warnings) == ([], []), warnings
         """
-        self.execute(program, "assert handled == 2 * [in_pool(threading.get_native_id)]",
-                     first=GEVENT, python=SERVER_PYTHON)
+        self.execute(program, "assert handled == 2 * [os.getpid()]", first=GEVENT,
+                     python=SERVER_PYTHON)
         self.execute(program, first=GEVENT.replace("()", "(thread=False)"), python=SERVER_PYTHON)
 
     def test_python_gevent_close_wakes_and_frees_each_native_thread(self):
@@ -399,7 +397,7 @@ class PythonTest(python_programs.ProgramTest):
 
     def test_python_gevent_close_leaves_no_thread_that_could_crash_the_exit(self):
         program = """
-            import gc, inspect, sys, muster_client._threads
+            import sys, muster_client._threads
             muster_client._threads.JOIN_TIMEOUT = 3600
 
             def create():
@@ -408,101 +406,44 @@ class PythonTest(python_programs.ProgramTest):
                 muster.on_event("unused", print)
                 once = muster.on_event("stop", lambda _: steps.append(once.close()))
                 steps.append(muster.send("stop"))
-                time.sleep(3600)
 
             server.shutdown()
             muster, steps = Muster(), []
             monkey.get_original("_thread", "start_new_thread")(create, ())
             until(lambda: len(steps) == 2)
             muster.close()
-            running = [each for each in gc.get_objects() if inspect.isgenerator(each)
-                       and each.gi_running and each.gi_code.co_name in ("_hold", "stream")]
-            loops = [each.f_globals["__name__"] for each in sys._current_frames().values()]
-            assert not running and loops.count("gevent.hub") <= 1, (running, loops)  # create()
+            running = [each.f_globals["__name__"] for each in sys._current_frames().values()]
+            assert "gevent.hub" not in running, running
         """
         for patch in GEVENT, GEVENT.replace("()", "(thread=False)"):
             self.execute(program, first=patch, python=SERVER_PYTHON)
 
-    def test_python_gevent_open_resolver_of_a_native_thread_cannot_crash_the_exit(self):
-        program = """
-            import gc, sys, muster_client._resolver
-            muster_client._resolver.FIRST_LIST_TIMEOUT = 0.01
+    def test_python_gevent_native_thread_can_wake_while_python_exits(self):
+        self.assertEqual("ended\n", self.execute("""
+            import gc, sys
+            from muster_client._threads import Flag
 
-            class SlowExit:
-                def __del__(self, sleep=monkey.get_original("time", "sleep")):
-                    sleep(0.6)  # longer than the pause between reconnections
+            class WakeAtExit:
+                def __del__(self):
+                    exiting.set()
+                    until(lambda: not os.path.exists(f"/proc/self/task/{threads[0]}"))
+                    os.write(1, b"ended\\n")
 
-            def create():
-                raises(ResolveError, "", muster.resolve("web").instances)
-                threads.clear()
-                time.sleep(3600)
+            def pause_twice(warning):
+                exiting.wait(0.001)
+                threads.append(threading.get_native_id())
+                exiting.wait(3600)
 
-            def record(event, arguments):
-                if event == "socket.connect":
-                    threads.append(threading.get_native_id())
-
-            muster, threads = Muster("/missing.sock"), [None]
-            sys.addaudithook(record)
-            monkey.get_original("_thread", "start_new_thread")(create, ())
-            until(lambda: threads and None not in threads)
-            assert set(threads) == {os.getpid()}
+            muster, threads, exiting = Muster("/missing.sock", on_warning=pause_twice), [], Flag()
+            monkey.get_original("_thread", "start_new_thread")(muster.resolve, ("web",))
+            until(lambda: threads and any(each.f_globals["__name__"] == "gevent.hub"
+                                          for each in sys._current_frames().values()))
+            time.sleep = monkey.get_original("time", "sleep")
             gc.set_threshold(10**9)  # Only the exit collects this cycle.
-            garbage = SlowExit()
+            garbage = WakeAtExit()
             garbage.cycle = garbage
             del garbage
-        """
-        for _ in range(6 if "TEST_LONG" in os.environ else 1):
-            self.execute(program, first=GEVENT, python=DEBIAN_PYTHON)  # has greenlet 2
-
-    def test_python_gevent_native_threads_work_while_the_main_thread_blocks(self):
-        self.execute("""
-            import gevent
-
-            def work(name):
-                local, events = ThreadingHTTPServer(("", 0), Echo), []
-                with Muster() as muster, httpx.Client(transport=muster.transport()) as http:
-                    assert muster.resolve(name).instances() == []
-                    first, second = (muster.register(name, local.server_port, drain=0)
-                                     for _ in range(2))
-                    first.close()
-                    muster.on_event(name, events.append)
-                    muster.send(name)
-                    until(lambda: events and second.is_registered)
-                    until(muster.resolve(name).instances)
-                    gevent.spawn(local.handle_request)
-                    assert http.get(f"http://{name}/", timeout=100).is_success
-                done.put(name)
-
-            done = monkey.get_original("queue", "SimpleQueue")()
-            gevent.get_hub().threadpool.spawn(work, "pool")
-            # gevent deadlocks if two threads import its DNS resolver simultaneously.
-            assert done.get(timeout=100) == "pool"
-            monkey.get_original("_thread", "start_new_thread")(work, ("own",))
-            assert done.get(timeout=100) == "own"
-        """, first=GEVENT, python=SERVER_PYTHON)
-
-    def test_python_gevent_resolvers_continue_and_others_warn_if_their_thread_stops(self):
-        self.execute("""
-            import gevent, muster_client._threads
-            muster_client._threads.STALL_CHECK_INTERVAL = 0.02
-            muster_client._threads.JOIN_TIMEOUT = 3600
-
-            def create(name):
-                muster.resolve(name).instances()
-                muster.on_event(name, print)
-                muster.register(name, 80, drain=0)
-
-            warnings = []
-            muster = Muster(on_warning=warnings.append)
-            gevent.get_hub().threadpool.spawn(create, "idle")
-            monkey.get_original("_thread", "start_new_thread")(create, ("ended",))
-            for name in "idle", "ended":
-                for text in f"{name}:80 may lose", f"{name!r} are not handled":
-                    until(lambda: any(text in each for each in warnings))
-                muster.register(name, 81, drain=0)
-                until(lambda: len(muster.resolve(name).instances()) == 2)
-            muster.close()
-        """, first=GEVENT, python=SERVER_PYTHON)
+        """, first=GEVENT, python=DEBIAN_PYTHON))  # Python 3.14 never ends such a thread.
 
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
