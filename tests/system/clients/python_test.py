@@ -340,7 +340,8 @@ class PythonTest(python_programs.ProgramTest):
 
     def test_python_gevent_resources_move_between_native_threads(self):
         program = """
-            import gevent.threadpool
+            import gevent.threadpool, muster_client._threads
+            muster_client._threads.MAIN_THREAD_TIMEOUT = 3600
 
             def here(function, *arguments):
                 return function(*arguments)
@@ -429,13 +430,14 @@ class PythonTest(python_programs.ProgramTest):
                     until(lambda: not os.path.exists(f"/proc/self/task/{threads[0]}"))
                     os.write(1, b"ended\\n")
 
-            def pause_twice(warning):
+            def pause_twice(event):
                 exiting.wait(0.001)
                 threads.append(threading.get_native_id())
                 exiting.wait(3600)
 
-            muster, threads, exiting = Muster("/missing.sock", on_warning=pause_twice), [], Flag()
-            monkey.get_original("_thread", "start_new_thread")(muster.resolve, ("web",))
+            muster, threads, exiting = Muster(), [], Flag()
+            monkey.get_original("_thread", "start_new_thread")(
+                lambda: (muster.on_event("pause", pause_twice), muster.send("pause")), ())
             until(lambda: threads and any(each.f_globals["__name__"] == "gevent.hub"
                                           for each in sys._current_frames().values()))
             time.sleep = monkey.get_original("time", "sleep")
@@ -444,6 +446,55 @@ class PythonTest(python_programs.ProgramTest):
             garbage.cycle = garbage
             del garbage
         """, first=GEVENT, python=DEBIAN_PYTHON))  # Python 3.14 never ends such a thread.
+
+    def test_python_gevent_resolvers_and_registrations_wait_outside_the_event_loop(self):
+        program = """
+            import sys
+
+            def create():
+                for each in muster, missing:
+                    each.register("native", 80, drain=0)
+                    each.resolve("native")
+
+            def waits():
+                return [each.f_code.co_name for each in sys._current_frames().values()]
+
+            server.shutdown()
+            warnings = []
+            muster, missing = Muster(), Muster("/missing.sock", on_warning=warnings.append)
+            monkey.get_original("_thread", "start_new_thread")(create, ())
+            until(lambda: len(warnings) == 2 and muster.resolve("native").instances())
+            until(lambda: waits().count("recv") == 2 and waits().count("wait") >= 2)
+        """
+        for patch in GEVENT, GEVENT.replace("()", "(thread=False)"):
+            self.execute(program, first=patch, python=SERVER_PYTHON)
+
+    def test_python_gevent_native_threads_work_while_the_main_thread_blocks(self):
+        self.execute("""
+            import gevent
+
+            def work(name):
+                local, events = ThreadingHTTPServer(("", 0), Echo), []
+                with Muster() as muster, httpx.Client(transport=muster.transport()) as http:
+                    assert muster.resolve(name).instances() == []
+                    first, second = (muster.register(name, local.server_port, drain=0)
+                                     for _ in range(2))
+                    first.close()
+                    muster.on_event(name, events.append)
+                    muster.send(name)
+                    until(lambda: events and second.is_registered)
+                    until(muster.resolve(name).instances)
+                    gevent.spawn(local.handle_request)
+                    assert http.get(f"http://{name}/", timeout=100).is_success
+                done.put(name)
+
+            done = monkey.get_original("queue", "SimpleQueue")()
+            gevent.get_hub().threadpool.spawn(work, "pool")
+            # gevent deadlocks if two threads import its DNS resolver simultaneously.
+            assert done.get(timeout=100) == "pool"
+            monkey.get_original("_thread", "start_new_thread")(work, ("own",))
+            assert done.get(timeout=100) == "own"
+        """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
