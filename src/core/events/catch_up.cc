@@ -16,8 +16,7 @@ bool CatchUp::is_whole() const {
     return true;
   // Relayed matches do not count toward the sample, because all hosts of one network segment report
   // the same ones.
-  return view_.others_up() > kFewPeers && sync_.matched.size() >= kSample &&
-         UnmatchedSponsor() == nullptr;
+  return is_sampling() && sync_.matched.size() >= kSample && UnmatchedSponsor() == nullptr;
 }
 
 void CatchUp::RestartSyncIfStale() {
@@ -161,7 +160,9 @@ bool CatchUp::Accepts(const HostId& peer) const {
 
 ReportRequest CatchUp::RequestReport(const HostId& peer) {
   // Request no report from agents up to 0.3.0, because they drop a message with an unknown field.
-  if (!sync_.has_timed_out || is_whole() || view_.LevelOf(peer) == wire::Level::kFirst) return {};
+  if (is_whole() || view_.LevelOf(peer) == wire::Level::kFirst) return {};
+  // A large cluster needs only a sample, toward which reported matches do not count.
+  if (is_sampling() && !sync_.has_timed_out) return {};
   uint64_t first = UINT64_MAX;
   for (const MemberView& member : view_.table().all()) {
     if (!member.is_up() || member.id() == turn_.identity.id) continue;
@@ -199,7 +200,8 @@ TimePoint CatchUp::ask_at() const {
     if (sync_.is_next_due) return turn_.now;
     // Wait half a probe period, because fast retries to dozens of peers would slow down the
     // simultaneous start of many members.
-    if (sync_.matched.size() >= kFastMatches) return std::max(progress_at_, asked_at_) + period / 2;
+    if (is_sampling() && sync_.matched.size() >= kFastMatches)
+      return std::max(progress_at_, asked_at_) + period / 2;
   }
   const int tries = is_current() ? std::min(unanswered_, 2 * kTriesPerPeer) : 0;
   return std::max({since, progress_at_, asked_at_}) +
@@ -229,8 +231,7 @@ const MemberView* CatchUp::TakeAsk() {
 // together do not all fetch from it.
 const MemberView* CatchUp::NextUnmatched() {
   const MemberView* const sponsor = UnmatchedSponsor();
-  const bool is_its_turn =
-      view_.others_up() <= kFewPeers ? sync_.asked.is_zero() : sync_.matched.size() >= kSample;
+  const bool is_its_turn = is_sampling() ? sync_.matched.size() >= kSample : sync_.asked.is_zero();
   return sponsor != nullptr && is_its_turn ? sponsor : NextPeer(Among::kUnmatched);
 }
 

@@ -45,8 +45,8 @@ class CatchUp {
   // The timeout of the first synchronization request after a join. It doubles with each unanswered
   // request, up to one probe period.
   static constexpr Duration kFirstPatience = Duration::Millis(25);
-  // Once this member has synchronized with this many peers, the request timeout is half a probe
-  // period, because fast retries would slow down the simultaneous start of many members.
+  // Once this member has synchronized with this many peers of a sample, the request timeout is half
+  // a probe period, because fast retries would slow down the simultaneous start of many members.
   static constexpr size_t kFastMatches = 4;
   static constexpr int kTriesPerPeer = 5;
 
@@ -71,8 +71,9 @@ class CatchUp {
   // recently queried peer are accepted.
   bool Accepts(const HostId& peer) const;
 
-  // Returns what to add to the first request of a comparison with `peer`. It is set once any member
-  // has left kTriesPerPeer requests unanswered, because the link to that member may be blocked.
+  // Returns what to add to the first request of a comparison with `peer`. Above kFewPeers, it is
+  // set only once a member has left kTriesPerPeer requests unanswered, because the link to that
+  // member may be blocked.
   ReportRequest RequestReport(const HostId& peer);
   // Returns the members whose events and values this member has, in response to `peer`.
   MatchReport ReportFor(const HostId& peer, const ReportRequest& request) const;
@@ -151,6 +152,7 @@ class CatchUp {
   };
 
   bool is_current() const { return sync_.met_at == turn_.proofs.met_at; }
+  bool is_sampling() const { return view_.others_up() > kFewPeers; }
   void RestartSyncIfStale();
   void Finish();
   void FinishAudit();
