@@ -5,17 +5,19 @@ import inspect
 import os
 import sys
 import threading
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from functools import partial
-from typing import Any, Callable
+from typing import Any, Callable, Iterator
 
 from . import _uwsgi
 
 STALL_CHECK_INTERVAL = 10.0
 STALL_CHECKS = 6
 JOIN_TIMEOUT = 1.0  # A handler may still be running.
-MAIN_THREAD_TIMEOUT = 0.5
+# How long work from gevent's pool waits for a blocked main thread. A handler waits longer, because
+# it may use that thread's sockets.
+MAIN_THREAD_TIMEOUT, MAIN_THREAD_HANDLER_TIMEOUT = 0.5, 5.0
 
 # Set in native threads that run only the client's code. They wait outside gevent's event loop,
 # because greenlet 2 can crash if that loop wakes while Python exits.
@@ -24,6 +26,15 @@ _waits_natively = ContextVar("waits_natively", default=False)
 
 def threads_are_green() -> bool:
     return not inspect.isbuiltin(_thread.start_new_thread)
+
+
+def _has_gevent_threads() -> bool:
+    return "gevent.monkey" in sys.modules and threads_are_green()
+
+
+def _unpatched(name: str) -> Any:
+    monkey = sys.modules.get("gevent.monkey")
+    return monkey.get_original("_thread", name) if monkey else getattr(_thread, name)
 
 
 def threads_stall() -> bool:
@@ -47,9 +58,25 @@ def adopt_socket(connection: Any) -> None:
 
 def bypass_event_loop(connection: Any, timeout: float) -> None:
     """If this thread waits natively, so does its socket. gevent waits only after EWOULDBLOCK."""
-    if _waits_natively.get() and hasattr(connection, "hub"):
+    if hasattr(connection, "hub"):
         with suppress(OSError):  # already closed
-            connection._sock.settimeout(timeout)
+            connection._sock.settimeout(timeout if _waits_natively.get() else 0)
+
+
+@contextmanager
+def user_callback() -> Iterator[None]:
+    """Ends this thread's native waits if the callback starts a greenlet, which they would block."""
+    if not (_waits_natively.get() and "gevent.monkey" in sys.modules):
+        yield
+        return
+    greenlet, seen = sys.modules["greenlet"], set[object]()
+    previous = greenlet.settrace(lambda _, pair: seen.update(pair))
+    try:
+        yield
+    finally:
+        sys.modules["gevent"].sleep(0)
+        greenlet.settrace(previous)
+        _waits_natively.set(len(seen) <= 2)  # this greenlet and the event loop
 
 
 def native_lock() -> Any:
@@ -64,7 +91,7 @@ def _new_waiter() -> tuple[Callable[[], object], Callable[[float], bool]]:
         event = threading.Event()
         return event.set, event.wait
     if _waits_natively.get():
-        lock = monkey.get_original("_thread", "allocate_lock")()
+        lock = _unpatched("allocate_lock")()
         lock.acquire()
         return lock.release, partial(lock.acquire, True)
     event, loop = threading.Event(), sys.modules["gevent"].get_hub().loop
@@ -98,58 +125,59 @@ class Flag:
 
 
 class NativeThread:
-    """A native thread under gevent. Its event loop, if any, should end before Python exits."""
+    """A native thread. Under gevent it should end before Python exits, or greenlet 2 can crash."""
 
     def __init__(self, target: Callable[[], object], needs_greenlets: bool) -> None:
-        start, allocate_lock, self._get_ident = sys.modules["gevent.monkey"].get_original(
-            "_thread", ["start_new_thread", "allocate_lock", "get_ident"])
-        self._pid, self._running = os.getpid(), allocate_lock()
+        self._pid, self._native_id = os.getpid(), 0
+        self._running = _unpatched("allocate_lock")()
         self._running.acquire()
-        self._ident = start(self._run, (target, needs_greenlets))
+        arguments = target, needs_greenlets
+        # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
+        if "gevent.monkey" in sys.modules:
+            _unpatched("start_new_thread")(self._run, arguments)
+        else:
+            threading.Thread(target=self._run, args=arguments, name="muster", daemon=True).start()
 
     def join(self) -> None:
-        """Never yields, because gevent may call a signal handler in its event loop."""
-        can_end = self._pid == os.getpid() and self._ident != self._get_ident()
-        if can_end and self._running.acquire(timeout=JOIN_TIMEOUT):
+        """Waits only under gevent. Never yields, because its event loop calls signal handlers."""
+        can_end = self._pid == os.getpid() and self._native_id != threading.get_native_id()
+        if can_end and "gevent.monkey" in sys.modules and self._running.acquire(True, JOIN_TIMEOUT):
             self._running.release()
 
     def _run(self, target: Callable[[], object], needs_greenlets: bool) -> None:
-        gevent = sys.modules["gevent"]
+        self._native_id = threading.get_native_id()
+        _waits_natively.set(not needs_greenlets)
         try:
-            if needs_greenlets and threads_are_green():
+            if needs_greenlets and _has_gevent_threads():
                 # At exit, Python unwinds the event loop's stack, including the frames that started
                 # the loop. These stay intact only if this greenlet does nothing else.
-                gevent.spawn(target).join()
+                sys.modules["gevent"].spawn(target).join()
             else:
-                _run_natively(target, needs_greenlets)
+                target()
         finally:
-            if threads_are_green():
-                gevent.get_hub().destroy()  # Its descriptors would stay open.
+            if _has_gevent_threads():
+                sys.modules["gevent"].get_hub().destroy()  # Its descriptors would stay open.
             self._running.release()
 
 
-def _run_natively(target: Callable[[], object], needs_greenlets: bool) -> None:
-    _waits_natively.set(not needs_greenlets)
-    target()
-
-
-def _is_green_main_thread() -> bool:
+def _is_main_thread() -> bool:
     """No other thread is certain to keep running its greenlets."""
-    return threads_are_green() and threading.get_native_id() == os.getpid()
+    return threading.get_native_id() == os.getpid()
 
 
-def _hand_to_main_thread(target: Callable[[], object]) -> bool:
+def _main_loop_of_pool() -> Any:
+    """The main thread's event loop if the caller is in its thread pool, and otherwise None."""
+    hub = getattr(sys.modules["gevent"].getcurrent(), "_hub", None)
+    return hub.loop if hub is not None and hub.main_hub else None
+
+
+def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool) -> None:
     """From gevent's pool, starts a greenlet in the main thread, or a thread if that is blocked."""
-    gevent = sys.modules["gevent"]
-    pool_owner = getattr(gevent.getcurrent(), "_hub", None)
-    if not threads_are_green() or pool_owner is None or not pool_owner.main_hub:
-        return False
-    started = sys.modules["gevent.monkey"].get_original("_thread", "allocate_lock")()
-    pool_owner.loop.run_callback_threadsafe(
+    gevent, started = sys.modules["gevent"], _unpatched("allocate_lock")()
+    _main_loop_of_pool().run_callback_threadsafe(
         lambda: started.acquire(False) and _thread.start_new_thread(target, ()))
-    gevent.spawn_later(MAIN_THREAD_TIMEOUT,
-                       lambda: started.acquire(False) and NativeThread(target, True))
-    return True
+    gevent.spawn_later(MAIN_THREAD_HANDLER_TIMEOUT if needs_greenlets else MAIN_THREAD_TIMEOUT,
+                       lambda: started.acquire(False) and NativeThread(target, needs_greenlets))
 
 
 def spawn(target: Callable[[], object], needs_greenlets: bool) -> NativeThread | None:
@@ -157,31 +185,29 @@ def spawn(target: Callable[[], object], needs_greenlets: bool) -> NativeThread |
 
     With `needs_greenlets`, those that the target starts run while it waits, as a handler expects.
     """
-    # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
-    if "gevent.monkey" in sys.modules and not _is_green_main_thread():
-        if not (needs_greenlets and _hand_to_main_thread(target)):
-            return NativeThread(target, needs_greenlets)
-    elif threads_are_green():
+    if not threads_are_green():
+        return NativeThread(target, needs_greenlets)
+    if _is_main_thread() or not _has_gevent_threads():
         _thread.start_new_thread(target, ())
+    elif _main_loop_of_pool():
+        _hand_to_main_thread(target, needs_greenlets)
     else:
-        threading.Thread(target=_run_natively, args=(target, needs_greenlets), name="muster",
-                         daemon=True).start()
+        return NativeThread(target, needs_greenlets)
     return None
 
 
 def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object]) -> None:
     """Calls `on_stall` once, from a native thread, if gevent runs no greenlet for a minute."""
-    monkey = sys.modules.get("gevent.monkey")
-    if not monkey or not _is_green_main_thread():
+    if not (_has_gevent_threads() and (_is_main_thread() or _main_loop_of_pool())):
         return
-    sleep = monkey.get_original("time", "sleep")
+    sleep = sys.modules["gevent.monkey"].get_original("time", "sleep")
     missed = 0  # This is a count, so that a suspended process causes no false alarm.
 
     def tick() -> None:
         nonlocal missed
         while not is_done():
             missed = 0
-            sys.modules["gevent"].sleep(STALL_CHECK_INTERVAL)
+            Flag().wait(STALL_CHECK_INTERVAL)
 
     def check() -> None:
         nonlocal missed
@@ -193,4 +219,4 @@ def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object])
         on_stall()
 
     spawn(tick, needs_greenlets=False)
-    monkey.get_original("_thread", "start_new_thread")(check, ())
+    _unpatched("start_new_thread")(check, ())

@@ -341,7 +341,7 @@ class PythonTest(python_programs.ProgramTest):
     def test_python_gevent_resources_move_between_native_threads(self):
         program = """
             import gevent.threadpool, muster_client._threads
-            muster_client._threads.MAIN_THREAD_TIMEOUT = 3600
+            muster_client._threads.MAIN_THREAD_HANDLER_TIMEOUT = 3600
 
             def here(function, *arguments):
                 return function(*arguments)
@@ -465,9 +465,25 @@ class PythonTest(python_programs.ProgramTest):
             monkey.get_original("_thread", "start_new_thread")(create, ())
             until(lambda: len(warnings) == 2 and muster.resolve("native").instances())
             until(lambda: waits().count("recv") == 2 and waits().count("wait") >= 2)
+            muster.close()
+            missing.close()
         """
         for patch in GEVENT, GEVENT.replace("()", "(thread=False)"):
             self.execute(program, first=patch, python=SERVER_PYTHON)
+
+    def test_python_gevent_runs_a_greenlet_that_a_warning_starts_in_a_native_thread(self):
+        self.execute("""
+            import gevent
+
+            def send(warning):
+                time.sleep(0.1)
+                sent.append(warning)
+
+            sent = []
+            with Muster("/missing.sock", on_warning=lambda text: gevent.spawn(send, text)) as lost:
+                monkey.get_original("_thread", "start_new_thread")(lost.resolve, ("web",))
+                until(lambda: sent)
+        """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_gevent_native_threads_work_while_the_main_thread_blocks(self):
         self.execute("""
