@@ -6,8 +6,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "gtest/gtest.h"
+#include "src/core/events/messages.h"
 #include "src/sim/cluster.h"
 #include "tests/sim/audience.h"
 
@@ -18,6 +20,8 @@ class BurstsTest : public ::testing::Test {
  protected:
   static constexpr size_t kShare = 512;  // one sender's quota of events in most tests
   static constexpr size_t kDefaultShare = EventDisk::Limits().events_max / 4;
+
+  explicit BurstsTest(const ClusterConfig& config = {}) : cluster_(config) {}
 
   int Add(int members, size_t share = kShare) {
     for (int i = 0; i < members; ++i) {
@@ -30,8 +34,8 @@ class BurstsTest : public ::testing::Test {
     cluster_.StartTogether();
     cluster_.RunFor(Duration::Seconds(3));
   }
-  void Burst(int host, size_t events) {
-    cluster_.bursts().Send(host, audience_.Next(host, events));
+  void Burst(int host, size_t events, size_t bytes = 100) {
+    cluster_.bursts().Send(host, audience_.Next(host, events, bytes));
   }
   // Sends the events immediately. Returns false if one is rejected.
   bool SendNow(int host, size_t events) {
@@ -60,7 +64,7 @@ class BurstsTest : public ::testing::Test {
   }
   void TearDown() override { EXPECT_EQ(audience_.Faults(), ""); }
 
-  Cluster cluster_{ClusterConfig()};
+  Cluster cluster_;
   Audience audience_{&cluster_};
 };
 
@@ -254,6 +258,74 @@ TEST_P(ThinLinkTest, BetweenZonesCausesNoSuspicion) {
 
 INSTANTIATE_TEST_SUITE_P(QueueBytes, ThinLinkTest, ::testing::Values(25'000, 500'000),
                          ::testing::PrintToStringParamName());
+
+// The network neither loses nor reorders datagrams, so no retransmission is necessary.
+class BurstCostTest : public BurstsTest {
+ protected:
+  static constexpr size_t kFragment = core::events::kFragmentBytes;
+  static constexpr size_t kBundle = core::events::kBundleBytesMax;
+
+  BurstCostTest() : BurstsTest(Config()) {}
+  static ClusterConfig Config() {
+    ClusterConfig config;
+    config.network.latency = LatencyModel::Uniform(Duration::Millis(1), Duration::Millis(1));
+    return config;
+  }
+
+  // Sends a burst from each of the first `senders` hosts. Returns the number of all datagrams,
+  // including acknowledgements and probes, as a multiple of those that the data fills.
+  double Cost(size_t events, size_t bytes, int senders = 1) {
+    const uint64_t before = cluster_.network().counts().datagrams;
+    for (int host = 0; host < senders; ++host) Burst(host, events, bytes);
+    EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
+    cluster_.RunFor(Duration::Millis(100));  // duplicates can follow the last event
+    const size_t content = bytes + 9;        // with the name and the lengths
+    const size_t necessary = content <= kBundle / 2
+                                 ? core::events::Fragment::CountOf(events * content)
+                                 : events * core::events::Fragment::CountOf(content);
+    return static_cast<double>(cluster_.network().counts().datagrams - before) /
+           static_cast<double>(necessary * (cluster_.size() - 1)) / senders;
+  }
+};
+
+TEST_F(BurstCostTest, EventsOfAnySizeNeedAtMostOneAndAHalfTimesTheirDataDatagrams) {
+  std::vector<size_t> sizes;
+  for (size_t bytes = 16; bytes <= UserEvent::kPayloadBytesMax; bytes *= 2) sizes.push_back(bytes);
+  // Above these sizes, fewer events share a bundle, or an event needs another round trip.
+  for (const size_t limit : {kFragment, kBundle / 4, kBundle / 3, kBundle / 2, kBundle,
+                             12 * kFragment, 28 * kFragment, 60 * kFragment}) {
+    sizes.insert(sizes.end(), {limit - 40, limit - 20, limit - 6, limit + 1});
+  }
+  Add(3, kDefaultShare);
+  Start();
+  for (const size_t bytes : sizes) EXPECT_LE(Cost(70 + 100'000 / bytes, bytes), 1.5) << bytes;
+}
+
+TEST_F(BurstCostTest, TheLimitHoldsIfMembersForwardTheLongEventsOfSeveralSenders) {
+  Add(12, kDefaultShare);
+  Start();
+  for (const size_t bytes : {4'096u, 8'192u}) EXPECT_LE(Cost(50, bytes, 4), 1.5) << bytes;
+}
+
+TEST_F(BurstCostTest, TheLimitHoldsBetweenZones) {
+  Add(6, kDefaultShare);
+  for (int host = 0; host < 6; ++host) cluster_.PlaceInZone(host, host % 3);
+  cluster_.network().SetLinks(Duration::Millis(40));
+  Start();
+  for (const size_t bytes : {4'096u, 8'192u}) EXPECT_LE(Cost(200, bytes), 1.5) << bytes;
+}
+
+// The receivers request events that are still in the sender's queue.
+TEST_F(BurstCostTest, LongEventsCrossASlowLinkOnlyOnce) {
+  const LinkRate thin = {250'000, 500'000};
+  Add(3, kDefaultShare);
+  cluster_.network().SetHostRate(0, thin, thin);
+  Start();
+  Burst(0, 20, 65'000);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
+  EXPECT_LT(cluster_.network().counts().datagram_bytes, 2 * 20 * 65'000u * 3 / 2);
+  ExpectNoSuspicion();
+}
 
 }  // namespace
 }  // namespace muster::sim

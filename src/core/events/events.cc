@@ -43,7 +43,7 @@ Answer AnswerOfHolder(const auto& message, const UserEvent& event, const Sequenc
       retained_({start.keys_max, start.retained_bytes_max, start.words}),
       outgoing_(&turn_, history_),
       receipts_(tools),
-      spreader_(&turn_, tools.view, &mailer_, &roster_, &receipts_),
+      spreader_(&turn_, tools.view, &mailer_, &roster_, &receipts_, only_values_),
       supplier_(&turn_, &mailer_, &spreader_, {history_, retained_, outgoing_, marks_}),
       checks_(tools, &mailer_, &roster_, marks_, retained_, only_values_),
       confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_),

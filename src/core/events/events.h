@@ -76,7 +76,7 @@ class Events : public Guest, public Port {
   MarkTable marks_;
   History history_;
   Assembler assembler_;
-  Assembler bundles_;
+  Assembler bundles_{Assembler::kOpenBundlesMax};
   Lanes lanes_;
   Mailer mailer_;
   Roster roster_;

@@ -195,7 +195,7 @@ UserEventRef Assembler::Add(const Fragment& fragment) {
         std::cmp_equal(std::ranges::count_if(open_, is_large), kLargeMax)) {
       open_.erase(std::ranges::find_if(open_, is_large));
     }
-    if (open_.size() == kOpenMax) open_.pop_front();
+    if (open_.size() == open_max_) open_.pop_front();
     open_.push_back({fragment.sender, fragment.sequence, std::string(fragment.size, '\0'),
                      std::vector<bool>(Fragment::CountOf(fragment.size))});
     open = open_.end() - 1;

@@ -88,12 +88,18 @@ class Lanes {
   std::array<Lane, 2> lanes_;
 };
 
-// Puts events together from their fragments. At most kOpenMax are open, and kLargeMax of them are
+// Puts events together from their fragments. At most `open_max` are open, and kLargeMax of them are
 // large values: then the event that was begun first starts anew.
 class Assembler {
  public:
-  static constexpr size_t kOpenMax = 32;
+  // An event can stay open for several round trips, and an evicted one is transmitted again. This
+  // is enough for 16 members that each have Spreader::kBulkToOne events in transit to this one.
+  static constexpr size_t kOpenMax = 256;
+  // The fragments of a bundle are sent together, so it stays open only after a loss.
+  static constexpr size_t kOpenBundlesMax = 32;
   static constexpr size_t kLargeMax = 4;
+
+  explicit Assembler(size_t open_max = kOpenMax) : open_max_(open_max) {}
 
   // The whole event, if this was its last missing fragment; otherwise null. It is not readable if
   // its content is not valid here. An event of one fragment is never stored.
@@ -109,6 +115,7 @@ class Assembler {
     std::vector<bool> has;  // by fragment
     size_t next = 0;        // the first fragment that is missing
   };
+  size_t open_max_;
   std::deque<Open> open_;  // oldest first
 };
 

@@ -318,6 +318,8 @@ void Supplier::OnPull(const Source& source, const Pull& pull) {
   const bool is_young = turn_.now - event->sent_at < History::kYoung;
   if (event->is_large() && is_young && spreader_.GoesByZones() && mailer_.IsFar(source.sender))
     return;
+  // A second flight would send the same fragments again, and delay the first one.
+  if (Mailer::IsLong(*event) && spreader_.IsSending(event, source.sender)) return;
   if (!Afford(*event)) return;
   if (Mailer::IsLong(*event)) return spreader_.Give(event, source.sender);
   if (pull.is_value) return mailer_.SendEvent(source.from, event, {});

@@ -6,36 +6,54 @@
 
 #include "src/base/check.h"
 #include "src/core/events/bundles.h"
+#include "src/core/members/rtt.h"
 
 namespace muster::core::events {
 
 void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_known) {
   const std::vector<Range> parts = roster_.Split(range, kParts);
+  const bool is_bundle = IsBundle(*event);
+  const bool is_long = !only_values_ && Mailer::IsLong(*event) && !event->is_large();
   for (const Range& part : parts) {
-    Flight flight{.event = event, .range = part, .is_known = is_known};
-    if (IsBundle(*event)) {
-      flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
-      flight.burst = kBundleFragments;
+    const MemberView* const to = roster_.Draw(part, HostId());
+    if (to == nullptr) continue;
+    if (!mailer_.CanRead(to->id(), *event) || (is_bundle && IsFull(to->id()))) {
+      if (roster_.IsWide(part)) Cover(event, part, is_known);
+      continue;
     }
-    Begin(std::move(flight), roster_.Draw(part, HostId()));
+    Flight flight{.event = event, .range = part, .is_known = is_known, .to = to->id()};
+    if (is_bundle) flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
+    if (is_bundle || (is_long && !IsFull(flight.to) && !IsSilent(flight.to)))
+      MakeBulk(&flight, *to);
+    Begin(std::move(flight));
   }
 }
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
-  Begin({.event = event, .range = {to.hi, to.hi}, .is_known = request != 0, .request = request},
-        view_.Find(to));
+  const MemberView* const member = view_.Find(to);
+  if (member == nullptr || !mailer_.CanRead(to, *event)) return;
+  Begin({.event = event,
+         .range = {to.hi, to.hi},
+         .is_known = request != 0,
+         .request = request,
+         .to = member->id()});
 }
 
-void Spreader::Begin(Flight flight, const MemberView* to) {
-  if (to == nullptr) return;
-  const bool is_bundle = IsBundle(*flight.event);
-  if (!mailer_.CanRead(to->id(), *flight.event) || (is_bundle && IsFull(to->id()))) {
-    if (roster_.IsWide(flight.range)) Cover(flight.event, flight.range, flight.is_known);
-    return;
-  }
-  flight.to = to->id();
-  if (is_bundle) flight.first_to = to->id();
-  if (is_bundle && ++bundles_to_[flight.to] == kBundlesToOne) ++full_members_;
+bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
+  return !flights_.All([&](uint32_t, const Flight& flight) {
+    return flight.event != event || flight.to != to || flight.request != 0 || flight.tries > 2;
+  });
+}
+
+void Spreader::MakeBulk(Flight* flight, const MemberView& to) {
+  flight->first_to = to.id();
+  if (flight->event->bytes() <= kBundleBytesMax) flight->burst = kBundleFragments;
+  Bulk& bulk = bulk_to_[to.id()];
+  if (SmoothedRtt(to) != Duration()) bulk.quickest = std::min(bulk.quickest, SmoothedRtt(to));
+  if (++bulk.flights == kBulkToOne) ++full_members_;
+}
+
+void Spreader::Begin(Flight flight) {
   flight.began = turn_.now;
   load_ += flight.load;
   constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / kTriesMax - 1;
@@ -54,9 +72,9 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   const Address& address = to->attributes().address;
   const uint32_t stamp = Stamp(number, *flight);
   const UserEvent& event = *flight->event;
-  // A silent member may sit behind a full line. More bundles would delay its probes.
-  const bool is_pushed = IsBundle(event) ? flight->tries == 1 && !IsSilent(flight->to)
-                                         : flight->tries <= 2 && !Mailer::IsLong(event);
+  // A silent member may sit behind a full line. More fragments would delay its probes.
+  const bool is_pushed = flight->is_bulk() ? flight->tries == 1 && !IsSilent(flight->to)
+                                           : flight->tries <= 2 && !Mailer::IsLong(event);
   if (flight->is_known || !is_pushed) return mailer_.SendHave(address, event, stamp, flight->range);
   mailer_.SendEvent(address, flight->event, {.flight = stamp, .range = flight->range}, Window(),
                     flight->burst);
@@ -67,8 +85,10 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   Flight* flight = flights_.Find(number);
   if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
-  AdaptWindow(*flight, source.sender);
   const uint32_t answered = answer.flight % kTriesMax + 1;
+  const bool was_queued =
+      flight->is_bulk() && WasQueued(*flight, source.sender, answered == flight->tries);
+  AdaptWindow(*flight, was_queued);
   if (answered == flight->tries) {
     mailer_.AddRoundTripTo(source.sender, turn_.now - flight->sent);
     flight->quickest = std::min(flight->quickest, turn_.now - flight->sent);
@@ -81,11 +101,12 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
     End(number);
     return event;
   }
-  SendMissing(source, answer, flight);
+  SendMissing(source, answer, was_queued, flight);
   return nullptr;
 }
 
-void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* flight) {
+void Spreader::SendMissing(const Source& source, const Answer& answer, bool was_queued,
+                           Flight* flight) {
   const uint32_t number = answer.flight / kTriesMax;
   // Questions for receipts go to all members again and again. The tree brings a large value.
   if (flight->request != 0 && flight->event->is_large()) return End(number);
@@ -98,7 +119,7 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
   flight->has_spoken = true;
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
-    flight->burst = NextBurst(*flight);
+    flight->burst = NextBurst(*flight, was_queued);
     flight->began = turn_.now;
     flight->tries = 0;
   } else if (flight->tries == kTriesMax) {
@@ -112,20 +133,26 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
                     flight->burst);
 }
 
-void Spreader::AdaptWindow(const Flight& flight, const HostId& from) {
-  if (IsBundle(*flight.event)) {
-    const Duration round_trip = turn_.now - flight.began;
-    Duration& quickest = quickest_[mailer_.IsFar(from) ? 1 : 0];
-    quickest = std::min(quickest, round_trip);
-    if (round_trip > quickest + kQueueMax && window_ >= kWindowCalm) {
-      window_ = std::max(window_ - kWindowStep, kWindowCalm);
-      return;
-    }
-  }
-  window_ = std::min(window_ + 1, kWindowMax);
+bool Spreader::WasQueued(const Flight& flight, const HostId& from, bool is_for_last_try) {
+  const bool is_bundle = IsBundle(*flight.event);
+  Bulk& bulk = bulk_to_[flight.first_to];
+  Duration& quickest = is_bundle ? quickest_[mailer_.IsFar(from) ? 1 : 0] : bulk.quickest;
+  // A long event takes several round trips, so the time lost to retries must not count as a queue.
+  const Duration round_trip =
+      turn_.now - (is_for_last_try && !is_bundle ? flight.sent : flight.began);
+  quickest = std::min(quickest, round_trip);
+  // A single event waits only behind its own fragments, which is no reason to slow it down.
+  return round_trip > quickest + kQueueMax && (is_bundle || bulk.flights > 1);
 }
 
-uint8_t Spreader::NextBurst(const Flight& flight) const {
+void Spreader::AdaptWindow(const Flight& flight, bool was_queued) {
+  const size_t least = IsBundle(*flight.event) ? kWindowCalm : kWindowMin;
+  window_ = was_queued && window_ >= least ? std::max(window_ - kWindowStep, least)
+                                           : std::min(window_ + 1, kWindowMax);
+}
+
+uint8_t Spreader::NextBurst(const Flight& flight, bool was_queued) const {
+  if (was_queued && !IsBundle(*flight.event)) return kFirstBurst;
   const bool is_slow = turn_.now - flight.sent > flight.quickest + kQueueMax;
   if (flight.event->is_large() && is_slow) return std::max<uint8_t>(flight.burst / 2, 1);
   return std::min<uint8_t>(flight.burst * 2, Window::kSize);
@@ -134,10 +161,10 @@ uint8_t Spreader::NextBurst(const Flight& flight) const {
 void Spreader::End(uint32_t number) {
   const Flight& flight = *flights_.Find(number);
   load_ -= flight.load;
-  if (!flight.first_to.is_zero()) {
-    size_t& bundles = bundles_to_[flight.first_to];
-    if (bundles-- == kBundlesToOne) --full_members_;
-    if (bundles == 0) bundles_to_.Erase(flight.first_to);
+  if (flight.is_bulk()) {
+    size_t& flights = bulk_to_[flight.first_to].flights;
+    if (flights-- == kBulkToOne) --full_members_;
+    if (flights == 0) bulk_to_.Erase(flight.first_to);
   }
   flights_.Erase(number);
   timeouts_.Clear(number);
@@ -150,8 +177,8 @@ void Spreader::GiveUp(uint32_t number) {
 }
 
 bool Spreader::IsFull(const HostId& member) const {
-  const size_t* const bundles = bundles_to_.Find(member);
-  return bundles != nullptr && *bundles == kBundlesToOne;
+  const Bulk* const bulk = bulk_to_.Find(member);
+  return bulk != nullptr && bulk->flights == kBulkToOne;
 }
 
 bool Spreader::IsSilent(const HostId& member) const {

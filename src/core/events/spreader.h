@@ -24,7 +24,9 @@ namespace muster::core::events {
 // range, which passes it on in the rest of its part. Each message is a *flight*, and is answered.
 // What the tree misses, Checks and Pulls find.
 //
-//   an event of one fragment   is sent at once, like a bundle; a larger one is announced (Have)
+//   an event of one fragment   is sent at once
+//   a bundle or a long event   is sent at once as a *bulk* flight, within the limits of BURSTS.md
+//   anything else              is announced (Have): a large value, or a long set of services
 //   no answer in a hop time    a part with one member: that member again, kTriesMax times in all,
 //                                and from the third time on only a Have
 //                              a larger part: a Have to another member of it; after kMembersTried
@@ -47,20 +49,33 @@ class Spreader {
   static constexpr size_t kBundleLoad = 16;
   static constexpr size_t kWindowCalm = 64;
   // Quick members keep the window open, so a member behind a thin line needs a limit of its own.
-  // At the limit, own events wait, and the member must pull the bundles of others.
-  static constexpr size_t kBundlesToOne = 16;
+  // At this many bulk flights, own events wait, and the member must pull the bundles of others.
+  // Agents up to 1.0.0 assemble only 32 events at a time, so the limit must stay below that.
+  static constexpr size_t kBulkToOne = 16;
+  static constexpr uint8_t kFirstBurst = 4;  // fragments, if an event needs several round trips
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
 
-  Spreader(Turn* turn, const View& view, Mailer* mailer, Roster* roster, Receipts* receipts)
-      : turn_(*turn), view_(view), mailer_(*mailer), roster_(*roster), receipts_(*receipts) {}
+  // With `only_values` (see Start), long events are announced first. Services are published at
+  // startup, when many members would drop the fragments because they do not know the sender yet.
+  Spreader(Turn* turn, const View& view, Mailer* mailer, Roster* roster, Receipts* receipts,
+           bool only_values)
+      : turn_(*turn),
+        view_(view),
+        mailer_(*mailer),
+        roster_(*roster),
+        receipts_(*receipts),
+        only_values_(only_values) {}
 
   // Sends the event to all members of the range, without this one. `is_known`: they probably have
   // it already, so it is only announced.
   void Cover(const UserEventRef& event, const Range& range, bool is_known);
   // Gives the event to one member, if it lacks it. `request`: of the receipt that this is for.
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
+  // Whether a flight is already bringing the event to this member. After two tries without
+  // progress it no longer counts, so that a pull can recover from heavy loss.
+  bool IsSending(const UserEventRef& event, const HostId& to) const;
   // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
@@ -80,23 +95,33 @@ class Spreader {
     uint64_t request = 0;
     size_t load = 1;  // in the window
     HostId to = HostId();
-    HostId first_to = HostId();           // only of a bundle
+    HostId first_to = HostId();           // only of a bulk flight
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
-    uint8_t burst = 4;                    // fragments at a time
+    uint8_t burst = kFirstBurst;          // fragments at a time
     uint8_t tries = 0;                    // messages without progress
     TimePoint began = TimePoint();        // the first of these messages
     TimePoint sent = TimePoint();         // the last one
     Duration quickest = Duration::Max();  // round trip
+
+    bool is_bulk() const { return !first_to.is_zero(); }
   };
-  void SendMissing(const Source& source, const Answer& answer, Flight* flight);
+  // The open bulk flights to one member.
+  struct Bulk {
+    size_t flights = 0;
+    Duration quickest = Duration::Max();  // the round trip to that member without a queue
+  };
+  void MakeBulk(Flight* flight, const MemberView& to);
+  // Whether the response to a bulk flight was delayed by a queue.
+  bool WasQueued(const Flight& flight, const HostId& from, bool is_for_last_try);
+  void SendMissing(const Source& source, const Answer& answer, bool was_queued, Flight* flight);
   void End(uint32_t number);
-  void AdaptWindow(const Flight& flight, const HostId& from);
+  void AdaptWindow(const Flight& flight, bool was_queued);
   // The flight ends before its range has the event. Other members of the range get a Have.
   void GiveUp(uint32_t number);
   // How many fragments follow an answer that has shown progress.
-  uint8_t NextBurst(const Flight& flight) const;
-  void Begin(Flight flight, const MemberView* to);
+  uint8_t NextBurst(const Flight& flight, bool was_queued) const;
+  void Begin(Flight flight);
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   bool IsFull(const HostId& member) const;
@@ -111,13 +136,14 @@ class Spreader {
   Mailer& mailer_;
   Roster& roster_;
   Receipts& receipts_;
+  const bool only_values_;
   LookupMap<uint32_t, Flight> flights_;
   DeadlineHeap<uint32_t> timeouts_;
   uint32_t last_flight_ = 0;
   size_t window_ = kWindowCalm;
-  size_t load_ = 0;                       // of all flights
-  LookupMap<HostId, size_t> bundles_to_;  // open flights, by `first_to`
-  size_t full_members_ = 0;               // that have kBundlesToOne of them
+  size_t load_ = 0;                  // of all flights
+  LookupMap<HostId, Bulk> bulk_to_;  // by `first_to`
+  size_t full_members_ = 0;          // that have kBulkToOne bulk flights
   // The quickest answer to a bundle from the own zone, and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first

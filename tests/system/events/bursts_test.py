@@ -39,6 +39,16 @@ class BurstsTest(RackTest):
         until(lambda: seen() == [str(number) for number in range(12_000)])
         assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
 
+    def test_a_burst_of_events_too_large_for_a_bundle_is_transmitted_only_once(self) -> None:
+        sender, reader = self.rack.start(2)
+        seen = follow(reader)
+        events = [{"name": "bulk", "payload": f"{number:.<4200}"} for number in range(90)]
+        answer = sender.get("/v1/user-events/batch", "POST", json.dumps({"events": events}))
+        assert "error" not in answer, answer
+        until(lambda: seen() == [str(number) for number in range(90)])
+        # Bytes are counted because a busy machine causes timeouts, which add small datagrams.
+        assert int(sender.get("/v1/status")["traffic"]["udp_bytes_out"]) < 1.5 * 90 * 4200
+
     def test_a_reader_with_a_cursor_gets_a_burst_and_confirms_it_in_few_requests(self):
         sender, reader = self.rack.start(2, SMALL_HISTORY)
         seen = follow(reader, "--cursor=audit", "--verbose")
