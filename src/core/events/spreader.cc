@@ -153,6 +153,9 @@ void Spreader::AdaptWindow(const Flight& flight, bool was_queued) {
 
 uint8_t Spreader::NextBurst(const Flight& flight, bool was_queued) const {
   if (was_queued && !IsBundle(*flight.event)) return kFirstBurst;
+  // A pulled event shares the link with any burst to that member, but is outside of its limits.
+  const bool is_pulled = flight.range.first == flight.range.last;
+  if (is_pulled && !flight.event->is_large() && bulk_to_.contains(flight.to)) return kFirstBurst;
   const bool is_slow = turn_.now - flight.sent > flight.quickest + kQueueMax;
   if (flight.event->is_large() && is_slow) return std::max<uint8_t>(flight.burst / 2, 1);
   return std::min<uint8_t>(flight.burst * 2, Window::kSize);
