@@ -4,12 +4,13 @@ import asyncio
 import os
 import re
 import time
+from contextlib import suppress
 
 from . import _uwsgi
 from ._agent import Agent, Backoff, Tags, as_muster_error, tag_filter
 from ._balancer import Balancer
 from ._lifetime import Resource
-from ._threads import Flag, threads_are_green, threads_stall
+from ._threads import Flag, in_gevent_pool, native_lock, threads_are_green, threads_stall
 from ._types import Instance, Json, Listing, MusterError, ResolveError, parse_instance
 
 FIRST_LIST_TIMEOUT = 5.0
@@ -49,7 +50,7 @@ class Resolver(Resource):
         return self._choose()
 
     def _start(self, is_current: bool) -> None:
-        self._ready = Flag()
+        self._ready, self._lock = Flag(), native_lock()
         if is_current:
             self._ready.set()
         self._deadline = self._refresh_at = 0.0
@@ -60,6 +61,8 @@ class Resolver(Resource):
             self._run_in_background(lambda: self._follow(pid))
 
     def _wait(self) -> None:
+        if not (self._deadline or self._last_good) and in_gevent_pool() and self._time_to_wait():
+            self._fetch_first_list()
         while (seconds := self._time_to_wait()) > 0 and not self._has_thread:
             time.sleep(min(seconds, REFRESH_INTERVAL))
         if seconds > 0:
@@ -112,12 +115,21 @@ class Resolver(Resource):
                 return
             try:
                 last = self._agent.poll("services", self._query, last, self._scope)
-                self._update(last)
+                with self._lock:
+                    self._update(last)
             except Exception as error:
                 last = None
                 if os.getpid() == pid:
                     self._fail(as_muster_error(error))
                     self._backoff.pause(self._error)
+
+    def _fetch_first_list(self) -> None:
+        """The background query needs the main thread, which may be blocked."""
+        with suppress(MusterError):  # That query reports errors.
+            body = self._agent.call("GET", "services", self._query, timeout=REFRESH_TIMEOUT)
+            with self._lock:
+                if not self._last_good:
+                    self._update(body)
 
     def _refresh(self) -> None:
         pause = REFRESH_INTERVAL

@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from functools import partial
 from typing import Any, Callable, Iterator
+from weakref import WeakSet
 
 from . import _uwsgi
 
@@ -19,9 +20,8 @@ JOIN_TIMEOUT = 1.0  # A handler may still be running.
 # it may use that thread's sockets.
 MAIN_THREAD_TIMEOUT, MAIN_THREAD_HANDLER_TIMEOUT = 0.5, 5.0
 
-# Set in native threads that run only the client's code. They wait outside gevent's event loop,
-# because greenlet 2 can crash if that loop wakes while Python exits.
-_waits_natively = ContextVar("waits_natively", default=False)
+# The greenlets of this thread. Set only in the client's native threads that run no handler.
+_greenlets = ContextVar[WeakSet[Any] | None]("greenlets", default=None)
 
 
 def threads_are_green() -> bool:
@@ -35,6 +35,13 @@ def _has_gevent_threads() -> bool:
 def _unpatched(name: str) -> Any:
     monkey = sys.modules.get("gevent.monkey")
     return monkey.get_original("_thread", name) if monkey else getattr(_thread, name)
+
+
+def _waits_natively() -> bool:
+    """Whether to avoid gevent's event loop. greenlet 2 can crash if it wakes while Python exits."""
+    greenlets = _greenlets.get()
+    # Any greenlet besides the caller and the loop belongs to the user, and needs the loop.
+    return greenlets is not None and sum(not each.dead for each in greenlets) <= 2
 
 
 def threads_stall() -> bool:
@@ -60,23 +67,22 @@ def bypass_event_loop(connection: Any, timeout: float) -> None:
     """If this thread waits natively, so does its socket. gevent waits only after EWOULDBLOCK."""
     if hasattr(connection, "hub"):
         with suppress(OSError):  # already closed
-            connection._sock.settimeout(timeout if _waits_natively.get() else 0)
+            connection._sock.settimeout(timeout if _waits_natively() else 0)
 
 
 @contextmanager
 def user_callback() -> Iterator[None]:
-    """Ends this thread's native waits if the callback starts a greenlet, which they would block."""
-    if not (_waits_natively.get() and "gevent.monkey" in sys.modules):
+    """Tracks the greenlets that the callback starts, because a native wait would block them."""
+    greenlets = _greenlets.get()
+    if greenlets is None or "gevent.monkey" not in sys.modules:
         yield
         return
-    greenlet, seen = sys.modules["greenlet"], set[object]()
-    previous = greenlet.settrace(lambda _, pair: seen.update(pair))
+    add = greenlets.update
+    sys.modules["greenlet"].settrace(lambda _, pair: add(pair))  # for this thread only
     try:
         yield
     finally:
         sys.modules["gevent"].sleep(0)
-        greenlet.settrace(previous)
-        _waits_natively.set(len(seen) <= 2)  # this greenlet and the event loop
 
 
 def native_lock() -> Any:
@@ -90,7 +96,7 @@ def _new_waiter() -> tuple[Callable[[], object], Callable[[float], bool]]:
     if not (monkey and monkey.is_module_patched("threading")):
         event = threading.Event()
         return event.set, event.wait
-    if _waits_natively.get():
+    if _waits_natively():
         lock = _unpatched("allocate_lock")()
         lock.acquire()
         return lock.release, partial(lock.acquire, True)
@@ -146,7 +152,7 @@ class NativeThread:
 
     def _run(self, target: Callable[[], object], needs_greenlets: bool) -> None:
         self._native_id = threading.get_native_id()
-        _waits_natively.set(not needs_greenlets)
+        _greenlets.set(None if needs_greenlets else WeakSet())
         try:
             if needs_greenlets and _has_gevent_threads():
                 # At exit, Python unwinds the event loop's stack, including the frames that started
@@ -169,6 +175,10 @@ def _main_loop_of_pool() -> Any:
     """The main thread's event loop if the caller is in its thread pool, and otherwise None."""
     hub = getattr(sys.modules["gevent"].getcurrent(), "_hub", None)
     return hub.loop if hub is not None and hub.main_hub else None
+
+
+def in_gevent_pool() -> bool:
+    return _has_gevent_threads() and not _is_main_thread() and _main_loop_of_pool() is not None
 
 
 def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool) -> None:
@@ -194,6 +204,19 @@ def spawn(target: Callable[[], object], needs_greenlets: bool) -> NativeThread |
     else:
         return NativeThread(target, needs_greenlets)
     return None
+
+
+def watch_start(has_started: Callable[[], bool], on_stall: Callable[[], object]) -> None:
+    """Calls `on_stall` if work from gevent's pool has waited a minute for the main thread."""
+    def check() -> None:
+        for _ in range(STALL_CHECKS):
+            sys.modules["gevent.monkey"].get_original("time", "sleep")(STALL_CHECK_INTERVAL)
+            if has_started():
+                return
+        on_stall()
+
+    if in_gevent_pool():
+        _unpatched("start_new_thread")(check, ())
 
 
 def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object]) -> None:

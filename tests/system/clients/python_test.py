@@ -473,7 +473,8 @@ class PythonTest(python_programs.ProgramTest):
 
     def test_python_gevent_runs_a_greenlet_that_a_warning_starts_in_a_native_thread(self):
         self.execute("""
-            import gevent
+            import gevent, sys
+            from muster_client._threads import Flag
 
             def send(warning):
                 time.sleep(0.1)
@@ -483,6 +484,9 @@ class PythonTest(python_programs.ProgramTest):
             with Muster("/missing.sock", on_warning=lambda text: gevent.spawn(send, text)) as lost:
                 monkey.get_original("_thread", "start_new_thread")(lost.resolve, ("web",))
                 until(lambda: sent)
+                # The thread then leaves the event loop, where it could crash the exit.
+                until(lambda: any(each.f_code is Flag.wait.__code__
+                                  for each in sys._current_frames().values()))
         """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_gevent_native_threads_work_while_the_main_thread_blocks(self):
@@ -510,6 +514,27 @@ class PythonTest(python_programs.ProgramTest):
             assert done.get(timeout=100) == "pool"
             monkey.get_original("_thread", "start_new_thread")(work, ("own",))
             assert done.get(timeout=100) == "own"
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_pool_gets_a_list_and_a_warning_while_the_main_thread_blocks(self):
+        self.execute("""
+            import gevent, muster_client._resolver, muster_client._threads as limits
+            limits.MAIN_THREAD_TIMEOUT = limits.MAIN_THREAD_HANDLER_TIMEOUT = 3600
+            muster_client._resolver.REFRESH_TIMEOUT = 3600
+            limits.STALL_CHECK_INTERVAL = 0.02
+
+            def work():
+                results.put(muster.resolve("web").instances())
+                muster.on_event("job", events.append)
+                muster.send("job")
+
+            results, events = monkey.get_original("queue", "SimpleQueue")(), []
+            with Muster(on_warning=results.put) as muster:
+                task = gevent.get_hub().threadpool.spawn(work)
+                assert results.get(timeout=100) == []
+                assert "events for 'job' are waiting" in results.get(timeout=100)
+                task.get()
+                until(lambda: events)
         """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_requests_adapter_applies_max_retries(self):
