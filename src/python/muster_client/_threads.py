@@ -32,9 +32,18 @@ def _has_gevent_threads() -> bool:
     return "gevent.monkey" in sys.modules and threads_are_green()
 
 
+def _is_patched() -> bool:
+    monkey = sys.modules.get("gevent.monkey")
+    return monkey is not None and (threads_are_green() or monkey.is_module_patched("socket"))
+
+
 def _unpatched(name: str) -> Any:
     monkey = sys.modules.get("gevent.monkey")
     return monkey.get_original("_thread", name) if monkey else getattr(_thread, name)
+
+
+def _sleep_natively(seconds: float) -> None:
+    sys.modules["gevent.monkey"].get_original("time", "sleep")(seconds)
 
 
 def _waits_natively() -> bool:
@@ -74,15 +83,17 @@ def bypass_event_loop(connection: Any, timeout: float) -> None:
 def user_callback() -> Iterator[None]:
     """Tracks the greenlets that the callback starts, because a native wait would block them."""
     greenlets = _greenlets.get()
-    if greenlets is None or "gevent.monkey" not in sys.modules:
+    if greenlets is None or not _is_patched():
         yield
         return
-    add = greenlets.update
+    gevent, add = sys.modules["gevent"], greenlets.update
     sys.modules["greenlet"].settrace(lambda _, pair: add(pair))  # for this thread only
     try:
         yield
     finally:
-        sys.modules["gevent"].sleep(0)
+        gevent.sleep(0)
+        if _waits_natively() and not gevent.wait(timeout=1):  # The callback has set a timer.
+            _greenlets.set(None)
 
 
 def native_lock() -> Any:
@@ -130,6 +141,12 @@ class Flag:
             self._wakers.remove(wake)
 
 
+def _disable_monitor() -> None:
+    """gevent's optional monitor would report each native wait of this thread as a blocked loop."""
+    if _is_patched() and sys.modules["gevent"].config.monitor_thread:
+        sys.modules["gevent"].get_hub().start_periodic_monitoring_thread = lambda: None
+
+
 class NativeThread:
     """A native thread. Under gevent it should end before Python exits, or greenlet 2 can crash."""
 
@@ -159,10 +176,11 @@ class NativeThread:
                 # the loop. These stay intact only if this greenlet does nothing else.
                 sys.modules["gevent"].spawn(target).join()
             else:
+                _disable_monitor()
                 target()
         finally:
-            if _has_gevent_threads():
-                sys.modules["gevent"].get_hub().destroy()  # Its descriptors would stay open.
+            if _is_patched() and (hub := sys.modules["gevent.hub"]._get_hub()) is not None:
+                hub.destroy()  # Its descriptors would stay open.
             self._running.release()
 
 
@@ -181,36 +199,48 @@ def in_gevent_pool() -> bool:
     return _has_gevent_threads() and not _is_main_thread() and _main_loop_of_pool() is not None
 
 
-def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool) -> None:
+def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool,
+                         start_thread: Callable[[], None]) -> None:
     """From gevent's pool, starts a greenlet in the main thread, or a thread if that is blocked."""
-    gevent, started = sys.modules["gevent"], _unpatched("allocate_lock")()
+    started = _unpatched("allocate_lock")()
+
+    def fall_back(delay: float) -> None:
+        _sleep_natively(delay)
+        if started.acquire(False):
+            start_thread()
+
     _main_loop_of_pool().run_callback_threadsafe(
         lambda: started.acquire(False) and _thread.start_new_thread(target, ()))
-    gevent.spawn_later(MAIN_THREAD_HANDLER_TIMEOUT if needs_greenlets else MAIN_THREAD_TIMEOUT,
-                       lambda: started.acquire(False) and NativeThread(target, needs_greenlets))
+    if needs_greenlets:  # This timer fires only if the pool task is still waiting.
+        sys.modules["gevent"].spawn_later(MAIN_THREAD_HANDLER_TIMEOUT, fall_back, 0)
+    else:
+        _unpatched("start_new_thread")(fall_back, (MAIN_THREAD_TIMEOUT,))
 
 
-def spawn(target: Callable[[], object], needs_greenlets: bool) -> NativeThread | None:
+def spawn(target: Callable[[], object], needs_greenlets: bool,
+          on_thread: Callable[[NativeThread], object] = lambda _: None) -> None:
     """Never yields to other greenlets, because in a fork handler they would repeat their work.
 
     With `needs_greenlets`, those that the target starts run while it waits, as a handler expects.
     """
+    def start_thread() -> None:
+        on_thread(NativeThread(target, needs_greenlets))
+
     if not threads_are_green():
-        return NativeThread(target, needs_greenlets)
-    if _is_main_thread() or not _has_gevent_threads():
+        start_thread()
+    elif _is_main_thread() or not _has_gevent_threads():
         _thread.start_new_thread(target, ())
     elif _main_loop_of_pool():
-        _hand_to_main_thread(target, needs_greenlets)
+        _hand_to_main_thread(target, needs_greenlets, start_thread)
     else:
-        return NativeThread(target, needs_greenlets)
-    return None
+        start_thread()
 
 
 def watch_start(has_started: Callable[[], bool], on_stall: Callable[[], object]) -> None:
     """Calls `on_stall` if work from gevent's pool has waited a minute for the main thread."""
     def check() -> None:
         for _ in range(STALL_CHECKS):
-            sys.modules["gevent.monkey"].get_original("time", "sleep")(STALL_CHECK_INTERVAL)
+            _sleep_natively(STALL_CHECK_INTERVAL)
             if has_started():
                 return
         on_stall()
@@ -223,7 +253,6 @@ def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object])
     """Calls `on_stall` once, from a native thread, if gevent runs no greenlet for a minute."""
     if not (_has_gevent_threads() and (_is_main_thread() or _main_loop_of_pool())):
         return
-    sleep = sys.modules["gevent.monkey"].get_original("time", "sleep")
     missed = 0  # This is a count, so that a suspended process causes no false alarm.
 
     def tick() -> None:
@@ -235,7 +264,7 @@ def watch_greenlets(is_done: Callable[[], bool], on_stall: Callable[[], object])
     def check() -> None:
         nonlocal missed
         while missed < STALL_CHECKS:
-            sleep(STALL_CHECK_INTERVAL)
+            _sleep_natively(STALL_CHECK_INTERVAL)
             if is_done():
                 return
             missed += 1

@@ -537,6 +537,33 @@ class PythonTest(python_programs.ProgramTest):
                 until(lambda: events)
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_resolver_outlives_its_pool_task_while_the_main_thread_blocks(self):
+        self.execute("""
+            import gevent
+
+            def work():
+                results.put((muster.resolve("web"), muster.resolve("web").instances()))
+                muster.register("web", 80, drain=0)
+
+            results = monkey.get_original("queue", "SimpleQueue")()
+            with Muster() as muster:
+                gevent.get_hub().threadpool.spawn(work)
+                web, first = results.get(timeout=100)
+                assert first == []
+                time.sleep = monkey.get_original("time", "sleep")
+                until(web.instances)
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
+        self.execute("""
+            import gevent.monkey
+            warnings = []
+            with Muster("/missing.sock", on_warning=warnings.append) as muster:
+                muster.resolve("web")
+                until(lambda: warnings)
+            assert "eventpoll" not in os.popen(f"ls -l /proc/{os.getpid()}/fd").read()
+        """, python=SERVER_PYTHON)
+
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
             import requests, urllib3
