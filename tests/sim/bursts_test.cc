@@ -315,6 +315,32 @@ TEST_F(BurstCostTest, TheLimitHoldsBetweenZones) {
   for (const size_t bytes : {4'096u, 8'192u}) EXPECT_LE(Cost(200, bytes), 1.5) << bytes;
 }
 
+// A flight to a dead member lasts for at least 80 ms.
+TEST_F(BurstCostTest, AnUndetectedCrashDoesNotDelayLongEventsForOtherMembers) {
+  Add(3, kDefaultShare);
+  Start();
+  cluster_.faults().Crash(2);
+  Burst(0, 48, 8'192);
+  EXPECT_EQ(MissingAfter(Duration::Millis(40)), "");
+}
+
+TEST_F(BurstCostTest, TheBacklogOfADeadMemberEndsWithItsFirstFlight) {
+  Add(3, kDefaultShare);
+  Start();
+  cluster_.faults().Crash(2);
+  Burst(0, 360, 4'096);
+  EXPECT_EQ(MissingAfter(Duration::Millis(200)), "");
+}
+
+// One such event needs four and a half round trips.
+TEST_F(BurstCostTest, ThirtyLongEventsReachADistantMemberInSixRoundTrips) {
+  Add(3, kDefaultShare);
+  cluster_.network().SetHostDelay(2, Duration::Millis(20), Duration::Millis(20));
+  Start();
+  Burst(0, 30, 65'000);
+  EXPECT_EQ(MissingAfter(Duration::Millis(42) * 6), "");
+}
+
 // The receivers request events that are still in the sender's queue.
 TEST_F(BurstCostTest, LongEventsCrossASlowLinkOnlyOnce) {
   const LinkRate thin = {250'000, 500'000};

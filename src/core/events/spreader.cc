@@ -23,8 +23,7 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
     }
     Flight flight{.event = event, .range = part, .is_known = is_known, .to = to->id()};
     if (is_bundle) flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
-    if (is_bundle || (is_long && !IsFull(flight.to) && !IsSilent(flight.to)))
-      MakeBulk(&flight, *to);
+    if (is_bundle || is_long) MakeBulk(&flight, *to);
     Begin(std::move(flight));
   }
 }
@@ -41,7 +40,8 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
 
 bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
   return !flights_.All([&](uint32_t, const Flight& flight) {
-    return flight.event != event || flight.to != to || flight.request != 0 || flight.tries > 2;
+    return flight.event != event || flight.to != to || flight.request != 0 ||
+           (flight.tries > 1 && !IsCongested(to));
   });
 }
 
@@ -50,7 +50,7 @@ void Spreader::MakeBulk(Flight* flight, const MemberView& to) {
   if (flight->event->bytes() <= kBundleBytesMax) flight->burst = kBundleFragments;
   Bulk& bulk = bulk_to_[to.id()];
   if (SmoothedRtt(to) != Duration()) bulk.quickest = std::min(bulk.quickest, SmoothedRtt(to));
-  if (++bulk.flights == kBulkToOne) ++full_members_;
+  if (IsBundle(*flight->event) && ++bulk.bundles == kBundlesToOne) ++full_members_;
 }
 
 void Spreader::Begin(Flight flight) {
@@ -60,7 +60,24 @@ void Spreader::Begin(Flight flight) {
   last_flight_ = last_flight_ % kNumberMax + 1;  // 0 means "no flight"
   Flight& begun = flights_[last_flight_];
   begun = std::move(flight);
-  Send(last_flight_, &begun);
+  if (!begun.is_bulk() || IsBundle(*begun.event)) return Send(last_flight_, &begun);
+  bulk_to_[begun.to].backlog.push_back(last_flight_);
+  SendBacklog(begun.to);
+}
+
+void Spreader::SendBacklog(const HostId& member) {
+  Bulk& bulk = bulk_to_[member];
+  for (; !bulk.backlog.empty(); ++bulk.long_events) {
+    const bool has_room = bulk.long_events < bulk.limit;
+    // The backlog of a dead member would fill the window. Forwarded events could exceed it.
+    if (!has_room && !IsSilent(member) && bulk.backlog.size() <= kWindowMax) return;
+    const uint32_t number = bulk.backlog.front();
+    bulk.backlog.erase(bulk.backlog.begin());
+    Flight* const flight = flights_.Find(number);
+    flight->began = turn_.now;
+    flight->is_known |= !has_room;
+    Send(number, flight);
+  }
 }
 
 void Spreader::Send(uint32_t number, Flight* flight) {
@@ -83,7 +100,7 @@ void Spreader::Send(uint32_t number, Flight* flight) {
 UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const uint32_t number = answer.flight / kTriesMax;
   Flight* flight = flights_.Find(number);
-  if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
+  if (flight == nullptr || flight->tries == 0 || !flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
   const uint32_t answered = answer.flight % kTriesMax + 1;
   const bool was_queued =
@@ -95,6 +112,7 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   } else if (answered == 1) {
     mailer_.AddRoundTripTo(source.sender, turn_.now - flight->began);
   }
+  if (flight->is_bulk()) SendBacklog(flight->first_to);
   if (answer.has_it) {
     if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
     UserEventRef event = flight->event;
@@ -142,20 +160,23 @@ bool Spreader::WasQueued(const Flight& flight, const HostId& from, bool is_for_l
       turn_.now - (is_for_last_try && !is_bundle ? flight.sent : flight.began);
   quickest = std::min(quickest, round_trip);
   // A single event waits only behind its own fragments, which is no reason to slow it down.
-  return round_trip > quickest + kQueueMax && (is_bundle || bulk.flights > 1);
+  return round_trip > quickest + kQueueMax && (is_bundle || bulk.bundles + bulk.long_events > 1);
 }
 
 void Spreader::AdaptWindow(const Flight& flight, bool was_queued) {
   const size_t least = IsBundle(*flight.event) ? kWindowCalm : kWindowMin;
   window_ = was_queued && window_ >= least ? std::max(window_ - kWindowStep, least)
                                            : std::min(window_ + 1, kWindowMax);
+  if (!flight.is_bulk()) return;
+  size_t& limit = bulk_to_[flight.first_to].limit;
+  limit = was_queued ? kLongToOneMin : std::min(limit + 2, kLongToOneMax);
 }
 
 uint8_t Spreader::NextBurst(const Flight& flight, bool was_queued) const {
   if (was_queued && !IsBundle(*flight.event)) return kFirstBurst;
   // A pulled event shares the link with any burst to that member, but is outside of its limits.
   const bool is_pulled = flight.range.first == flight.range.last;
-  if (is_pulled && !flight.event->is_large() && bulk_to_.contains(flight.to)) return kFirstBurst;
+  if (is_pulled && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;
   const bool is_slow = turn_.now - flight.sent > flight.quickest + kQueueMax;
   if (flight.event->is_large() && is_slow) return std::max<uint8_t>(flight.burst / 2, 1);
   return std::min<uint8_t>(flight.burst * 2, Window::kSize);
@@ -165,23 +186,33 @@ void Spreader::End(uint32_t number) {
   const Flight& flight = *flights_.Find(number);
   load_ -= flight.load;
   if (flight.is_bulk()) {
-    size_t& flights = bulk_to_[flight.first_to].flights;
-    if (flights-- == kBulkToOne) --full_members_;
-    if (flights == 0) bulk_to_.Erase(flight.first_to);
+    Bulk& bulk = bulk_to_[flight.first_to];
+    if (!IsBundle(*flight.event)) {
+      --bulk.long_events;
+      SendBacklog(flight.first_to);
+    } else if (bulk.bundles-- == kBundlesToOne) {
+      --full_members_;
+    }
+    if (bulk.bundles + bulk.long_events == 0) bulk_to_.Erase(flight.first_to);
   }
   flights_.Erase(number);
   timeouts_.Clear(number);
 }
 
 void Spreader::GiveUp(uint32_t number) {
-  const Flight ended = std::move(*flights_.Find(number));
+  const Flight ended = *flights_.Find(number);
   End(number);
   if (roster_.IsWide(ended.range)) Cover(ended.event, ended.range, true);
 }
 
 bool Spreader::IsFull(const HostId& member) const {
   const Bulk* const bulk = bulk_to_.Find(member);
-  return bulk != nullptr && bulk->flights == kBulkToOne;
+  return bulk != nullptr && bulk->bundles == kBundlesToOne;
+}
+
+bool Spreader::IsCongested(const HostId& member) const {
+  const Bulk* const bulk = bulk_to_.Find(member);
+  return bulk != nullptr && bulk->limit == kLongToOneMin;
 }
 
 bool Spreader::IsSilent(const HostId& member) const {
@@ -215,7 +246,12 @@ void Spreader::Run() {
 }
 
 void Spreader::Check() const {
-  MUSTER_CHECK(flights_.size() == timeouts_.size() && flights_.size() <= load_ &&
+  size_t unsent = 0;  // A sum does not depend on the order of the map.
+  MUSTER_CHECK(bulk_to_.All([&unsent](const HostId&, const Bulk& bulk) {
+    unsent += bulk.backlog.size();
+    return bulk.backlog.empty() || bulk.long_events >= bulk.limit;
+  }));
+  MUSTER_CHECK(flights_.size() == timeouts_.size() + unsent && flights_.size() <= load_ &&
                load_ <= flights_.size() * kBundleLoad);
 }
 

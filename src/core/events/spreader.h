@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <vector>
 
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
@@ -25,7 +26,7 @@ namespace muster::core::events {
 // What the tree misses, Checks and Pulls find.
 //
 //   an event of one fragment   is sent at once
-//   a bundle or a long event   is sent at once as a *bulk* flight, within the limits of BURSTS.md
+//   a bundle or a long event   is sent as a *bulk* flight, within the limits of BURSTS.md
 //   anything else              is announced (Have): a large value, or a long set of services
 //   no answer in a hop time    a part with one member: that member again, kTriesMax times in all,
 //                                and from the third time on only a Have
@@ -49,9 +50,13 @@ class Spreader {
   static constexpr size_t kBundleLoad = 16;
   static constexpr size_t kWindowCalm = 64;
   // Quick members keep the window open, so a member behind a thin line needs a limit of its own.
-  // At this many bulk flights, own events wait, and the member must pull the bundles of others.
-  // Agents up to 1.0.0 assemble only 32 events at a time, so the limit must stay below that.
-  static constexpr size_t kBulkToOne = 16;
+  // At this many bundles, own events wait, and the member must pull the bundles of others.
+  static constexpr size_t kBundlesToOne = 16;
+  // The limit of long events in transit to one member. Further ones wait in its backlog, so that
+  // they delay no other member. Agents up to 1.0.0 assemble only 32 events at a time.
+  static constexpr size_t kLongToOneMin = 8;
+  static constexpr size_t kLongToOneFirst = 12;
+  static constexpr size_t kLongToOneMax = 32;
   static constexpr uint8_t kFirstBurst = 4;  // fragments, if an event needs several round trips
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
@@ -73,8 +78,8 @@ class Spreader {
   void Cover(const UserEventRef& event, const Range& range, bool is_known);
   // Gives the event to one member, if it lacks it. `request`: of the receipt that this is for.
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
-  // Whether a flight is already bringing the event to this member. After two tries without
-  // progress it no longer counts, so that a pull can recover from heavy loss.
+  // Whether a flight is already bringing the event to this member. After a timeout it counts only
+  // if the link is congested, so that a pull can recover from loss.
   bool IsSending(const UserEventRef& event, const HostId& to) const;
   // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
@@ -99,7 +104,7 @@ class Spreader {
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
     uint8_t burst = kFirstBurst;          // fragments at a time
-    uint8_t tries = 0;                    // messages without progress
+    uint8_t tries = 0;                    // messages without progress; 0 in a backlog
     TimePoint began = TimePoint();        // the first of these messages
     TimePoint sent = TimePoint();         // the last one
     Duration quickest = Duration::Max();  // round trip
@@ -108,7 +113,10 @@ class Spreader {
   };
   // The open bulk flights to one member.
   struct Bulk {
-    size_t flights = 0;
+    size_t bundles = 0;
+    size_t long_events = 0;               // in transit
+    size_t limit = kLongToOneFirst;       // of `long_events`
+    std::vector<uint32_t> backlog;        // flights that have not been sent yet; oldest first
     Duration quickest = Duration::Max();  // the round trip to that member without a queue
   };
   void MakeBulk(Flight* flight, const MemberView& to);
@@ -122,9 +130,12 @@ class Spreader {
   // How many fragments follow an answer that has shown progress.
   uint8_t NextBurst(const Flight& flight, bool was_queued) const;
   void Begin(Flight flight);
+  void SendBacklog(const HostId& member);
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   bool IsFull(const HostId& member) const;
+  // Whether the last response to an open burst was delayed by a queue.
+  bool IsCongested(const HostId& member) const;
   bool IsSilent(const HostId& member) const;
   // The number of a flight as it travels: it also says which try is answered.
   static uint32_t Stamp(uint32_t number, const Flight& flight) {
@@ -143,7 +154,7 @@ class Spreader {
   size_t window_ = kWindowCalm;
   size_t load_ = 0;                  // of all flights
   LookupMap<HostId, Bulk> bulk_to_;  // by `first_to`
-  size_t full_members_ = 0;          // that have kBulkToOne bulk flights
+  size_t full_members_ = 0;          // that have kBundlesToOne bundles
   // The quickest answer to a bundle from the own zone, and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
