@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/base/rng.h"
 #include "src/core/events/messages.h"
 #include "src/sim/cluster.h"
 #include "tests/sim/audience.h"
@@ -320,16 +321,28 @@ TEST_F(BurstCostTest, AnUndetectedCrashDoesNotDelayLongEventsForOtherMembers) {
   Add(3, kDefaultShare);
   Start();
   cluster_.faults().Crash(2);
-  Burst(0, 48, 8'192);
-  EXPECT_EQ(MissingAfter(Duration::Millis(40)), "");
+  Burst(0, 360, 4'096);
+  EXPECT_EQ(MissingAfter(Duration::Millis(60)), "");
 }
 
-TEST_F(BurstCostTest, TheBacklogOfADeadMemberEndsWithItsFirstFlight) {
-  Add(3, kDefaultShare);
+TEST_F(BurstCostTest, SlowMembersDoNotDelayLongEventsForOtherMembers) {
+  const LinkRate thin = {125'000, 100'000};  // The last events expire in the backlogs.
+  Add(4, kDefaultShare);
+  for (const int host : {2, 3}) cluster_.network().SetHostRate(host, thin, thin);
   Start();
-  cluster_.faults().Crash(2);
-  Burst(0, 360, 4'096);
-  EXPECT_EQ(MissingAfter(Duration::Millis(200)), "");
+  Burst(0, 120, 16'000);
+  cluster_.RunFor(Duration::Millis(100));
+  EXPECT_EQ(audience_.seen(1, 0).events, 120u);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(40)), "");
+}
+
+TEST_F(BurstCostTest, ALongerRoundTripIsNotMistakenForCongestion) {
+  Add(2, kDefaultShare);
+  cluster_.network().SetHostDelay(1, Duration::Millis(75), Duration::Millis(75));
+  Start();
+  cluster_.network().SetHostDelay(1, Duration::Millis(100), Duration::Millis(100));
+  Burst(0, 30, 60'000);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
 }
 
 // One such event needs four and a half round trips.
@@ -352,6 +365,43 @@ TEST_F(BurstCostTest, LongEventsCrossASlowLinkOnlyOnce) {
   EXPECT_LT(cluster_.network().counts().datagram_bytes, 2 * 20 * 65'000u * 3 / 2);
   ExpectNoSuspicion();
 }
+
+class RandomBurstTest : public BurstsTest, public ::testing::WithParamInterface<int> {
+ protected:
+  RandomBurstTest() : BurstsTest(Config()) {}
+  static ClusterConfig Config() {
+    ClusterConfig config;
+    config.seed = static_cast<uint64_t>(GetParam());
+    config.check_processes = true;
+    return config;
+  }
+};
+
+TEST_P(RandomBurstTest, EventsOfMixedSizesArriveInOrderDespiteFaults) {
+  Rng rng(Config().seed);
+  const int last = Add(static_cast<int>(rng.Between(4, 12)), kDefaultShare);
+  const LinkRate thin = {static_cast<uint64_t>(rng.Between(100'000, 500'000)), 50'000};
+  if (rng.Chance(1, 3)) cluster_.network().SetHostRate(2, thin, thin);
+  if (rng.Chance(1, 3)) {
+    for (int host = 0; host <= last; ++host) cluster_.PlaceInZone(host, host % 2);
+    cluster_.network().SetLinks(Duration::Millis(20));
+  }
+  Start();
+  cluster_.network().SetLoss(rng.Chance(1, 2) ? 100'000 : 0);
+  for (int round = 0; round < 4; ++round) {
+    Burst(round % 2, 1 + rng.Below(50), 16 + rng.Below(rng.Chance(1, 2) ? 2'000 : 10'000));
+    cluster_.RunFor(Duration::Millis(rng.Between(1, 20)));
+    if (round == 1 && rng.Chance(1, 2)) cluster_.faults().Crash(last);
+  }
+  const int paused = static_cast<int>(rng.Below(3));
+  cluster_.faults().Pause(paused);
+  cluster_.RunFor(Duration::Seconds(rng.Between(0, 12)));
+  cluster_.faults().Resume(paused);
+  cluster_.network().SetLoss(0);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(120)), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, RandomBurstTest, ::testing::Range(1, 13));
 
 }  // namespace
 }  // namespace muster::sim

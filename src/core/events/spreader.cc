@@ -6,6 +6,7 @@
 
 #include "src/base/check.h"
 #include "src/core/events/bundles.h"
+#include "src/core/events/history.h"
 #include "src/core/members/rtt.h"
 
 namespace muster::core::events {
@@ -14,6 +15,8 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
   const std::vector<Range> parts = roster_.Split(range, kParts);
   const bool is_bundle = IsBundle(*event);
   const bool is_long = !only_values_ && Mailer::IsLong(*event) && !event->is_large();
+  const size_t old_load = load_;
+  const uint32_t old_flight = last_flight_;
   for (const Range& part : parts) {
     const MemberView* const to = roster_.Draw(part, HostId());
     if (to == nullptr) continue;
@@ -26,6 +29,8 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
     if (is_bundle || is_long) MakeBulk(&flight, *to);
     Begin(std::move(flight));
   }
+  const bool is_new_and_own = !is_known && event->sender == turn_.identity.id;
+  if (is_new_and_own && last_flight_ != old_flight && load_ == old_load) unsent_ = event;
 }
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
@@ -55,29 +60,36 @@ void Spreader::MakeBulk(Flight* flight, const MemberView& to) {
 
 void Spreader::Begin(Flight flight) {
   flight.began = turn_.now;
-  load_ += flight.load;
   constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / kTriesMax - 1;
   last_flight_ = last_flight_ % kNumberMax + 1;  // 0 means "no flight"
   Flight& begun = flights_[last_flight_];
   begun = std::move(flight);
-  if (!begun.is_bulk() || IsBundle(*begun.event)) return Send(last_flight_, &begun);
+  if (!begun.is_bulk() || IsBundle(*begun.event)) return Launch(last_flight_, &begun);
   bulk_to_[begun.to].backlog.push_back(last_flight_);
   SendBacklog(begun.to);
 }
 
-void Spreader::SendBacklog(const HostId& member) {
+void Spreader::SendBacklog(HostId member) {
   Bulk& bulk = bulk_to_[member];
-  for (; !bulk.backlog.empty(); ++bulk.long_events) {
-    const bool has_room = bulk.long_events < bulk.limit;
-    // The backlog of a dead member would fill the window. Forwarded events could exceed it.
-    if (!has_room && !IsSilent(member) && bulk.backlog.size() <= kWindowMax) return;
+  while (!bulk.backlog.empty() && bulk.long_events < bulk.limit) {
     const uint32_t number = bulk.backlog.front();
     bulk.backlog.erase(bulk.backlog.begin());
     Flight* const flight = flights_.Find(number);
-    flight->began = turn_.now;
-    flight->is_known |= !has_room;
-    Send(number, flight);
+    if (flight->event == unsent_) unsent_ = nullptr;
+    // The sender waits no longer for a slow member, so its backlog would grow without limit.
+    if (turn_.now - flight->began >= History::kYoung) {
+      flights_.Erase(number);
+      continue;
+    }
+    ++bulk.long_events;
+    Launch(number, flight);
   }
+}
+
+void Spreader::Launch(uint32_t number, Flight* flight) {
+  flight->began = turn_.now;
+  load_ += flight->load;
+  Send(number, flight);
 }
 
 void Spreader::Send(uint32_t number, Flight* flight) {
@@ -159,14 +171,14 @@ bool Spreader::WasQueued(const Flight& flight, const HostId& from, bool is_for_l
   const Duration round_trip =
       turn_.now - (is_for_last_try && !is_bundle ? flight.sent : flight.began);
   quickest = std::min(quickest, round_trip);
+  if (is_bundle) return round_trip > quickest + kQueueMax;
   // A single event waits only behind its own fragments, which is no reason to slow it down.
-  return round_trip > quickest + kQueueMax && (is_bundle || bulk.bundles + bulk.long_events > 1);
+  return round_trip > quickest * 2 + kLongQueueMax && bulk.bundles + bulk.long_events > 1;
 }
 
 void Spreader::AdaptWindow(const Flight& flight, bool was_queued) {
-  const size_t least = IsBundle(*flight.event) ? kWindowCalm : kWindowMin;
-  window_ = was_queued && window_ >= least ? std::max(window_ - kWindowStep, least)
-                                           : std::min(window_ + 1, kWindowMax);
+  window_ = was_queued && window_ >= kWindowCalm ? std::max(window_ - kWindowStep, kWindowCalm)
+                                                 : std::min(window_ + 1, kWindowMax);
   if (!flight.is_bulk()) return;
   size_t& limit = bulk_to_[flight.first_to].limit;
   limit = was_queued ? kLongToOneMin : std::min(limit + 2, kLongToOneMax);
@@ -251,8 +263,8 @@ void Spreader::Check() const {
     unsent += bulk.backlog.size();
     return bulk.backlog.empty() || bulk.long_events >= bulk.limit;
   }));
-  MUSTER_CHECK(flights_.size() == timeouts_.size() + unsent && flights_.size() <= load_ &&
-               load_ <= flights_.size() * kBundleLoad);
+  MUSTER_CHECK(flights_.size() == timeouts_.size() + unsent && timeouts_.size() <= load_ &&
+               load_ <= timeouts_.size() * kBundleLoad);
 }
 
 }  // namespace muster::core::events

@@ -61,6 +61,9 @@ class Spreader {
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
+  // The same for long events, plus one round trip. They slow down much more, so jitter must not
+  // count.
+  static constexpr Duration kLongQueueMax = Duration::Millis(60);
 
   // With `only_values` (see Start), long events are announced first. Services are published at
   // startup, when many members would drop the fragments because they do not know the sender yet.
@@ -84,7 +87,7 @@ class Spreader {
   // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
-  bool HasRoom() const { return load_ < window_ && full_members_ == 0; }
+  bool HasRoom() const { return load_ < window_ && full_members_ == 0 && unsent_ == nullptr; }
 
   bool GoesByZones() { return roster_.has_zones(); }
 
@@ -130,7 +133,8 @@ class Spreader {
   // How many fragments follow an answer that has shown progress.
   uint8_t NextBurst(const Flight& flight, bool was_queued) const;
   void Begin(Flight flight);
-  void SendBacklog(const HostId& member);
+  void SendBacklog(HostId member);
+  void Launch(uint32_t number, Flight* flight);
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   bool IsFull(const HostId& member) const;
@@ -152,9 +156,11 @@ class Spreader {
   DeadlineHeap<uint32_t> timeouts_;
   uint32_t last_flight_ = 0;
   size_t window_ = kWindowCalm;
-  size_t load_ = 0;                  // of all flights
+  size_t load_ = 0;                  // of all flights in transit
   LookupMap<HostId, Bulk> bulk_to_;  // by `first_to`
   size_t full_members_ = 0;          // that have kBundlesToOne bundles
+  // The last own event, while all its flights are in backlogs. So the fastest member sets the pace.
+  UserEventRef unsent_;
   // The quickest answer to a bundle from the own zone, and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
