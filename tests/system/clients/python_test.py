@@ -554,6 +554,17 @@ class PythonTest(python_programs.ProgramTest):
                 until(web.instances)
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_pool_awaits_a_request_while_the_main_thread_blocks(self):
+        self.execute("""
+            import gevent, muster_client._threads
+            muster_client._threads.MAIN_THREAD_TIMEOUT = 3600
+            results = monkey.get_original("queue", "SimpleQueue")()
+            task = gevent.get_hub().threadpool.spawn(
+                lambda: results.put(asyncio.run(AsyncMuster().send("job"))))
+            assert isinstance(results.get(timeout=100), Receipt)
+            task.get()
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
             import gevent.monkey
