@@ -326,7 +326,7 @@ TEST_F(BurstCostTest, AnUndetectedCrashDoesNotDelayLongEventsForOtherMembers) {
 }
 
 TEST_F(BurstCostTest, SlowMembersDoNotDelayLongEventsForOtherMembers) {
-  const LinkRate thin = {125'000, 100'000};  // The last events expire in the backlogs.
+  const LinkRate thin = {125'000, 100'000};  // The last events expire in the backlog.
   Add(4, kDefaultShare);
   for (const int host : {2, 3}) cluster_.network().SetHostRate(host, thin, thin);
   Start();
@@ -334,6 +334,18 @@ TEST_F(BurstCostTest, SlowMembersDoNotDelayLongEventsForOtherMembers) {
   cluster_.RunFor(Duration::Millis(100));
   EXPECT_EQ(audience_.seen(1, 0).events, 120u);
   EXPECT_EQ(MissingAfter(Duration::Seconds(40)), "");
+}
+
+TEST_F(BurstCostTest, ASlowRelayDoesNotDelayLongEventsForItsZone) {
+  const LinkRate thin = {250'000, 500'000};
+  Add(4, kDefaultShare);
+  for (int host = 0; host < 4; ++host) cluster_.PlaceInZone(host, host % 2);
+  cluster_.network().SetLinks(Duration::Millis(1));
+  cluster_.network().SetHostRate(3, thin, thin);
+  Start();
+  Burst(0, 120, 16'000);
+  cluster_.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(audience_.seen(1, 0).events, 120u);
 }
 
 TEST_F(BurstCostTest, ALongerRoundTripIsNotMistakenForCongestion) {

@@ -14,9 +14,8 @@ namespace muster::core::events {
 void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_known) {
   const std::vector<Range> parts = roster_.Split(range, kParts);
   const bool is_bundle = IsBundle(*event);
-  const bool is_long = !only_values_ && Mailer::IsLong(*event) && !event->is_large();
-  const size_t old_load = load_;
-  const uint32_t old_flight = last_flight_;
+  const bool is_long = !is_bundle && !only_values_ && Mailer::IsLong(*event) && !event->is_large();
+  bool is_unsent = !is_known && event->sender == turn_.identity.id;
   for (const Range& part : parts) {
     const MemberView* const to = roster_.Draw(part, HostId());
     if (to == nullptr) continue;
@@ -25,12 +24,18 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
       continue;
     }
     Flight flight{.event = event, .range = part, .is_known = is_known, .to = to->id()};
-    if (is_bundle) flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
-    if (is_bundle || is_long) MakeBulk(&flight, *to);
-    Begin(std::move(flight));
+    if (is_bundle) {
+      flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
+      BeginBulk(std::move(flight));
+    } else if (is_long) {
+      if (std::exchange(is_unsent, false)) unsent_ = event;
+      flight.began = turn_.now;
+      backlog_.push_back(std::move(flight));
+      SendBacklog(to->id());
+    } else {
+      Begin(std::move(flight));
+    }
   }
-  const bool is_new_and_own = !is_known && event->sender == turn_.identity.id;
-  if (is_new_and_own && last_flight_ != old_flight && load_ == old_load) unsent_ = event;
 }
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
@@ -44,52 +49,58 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
 }
 
 bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
+  const auto is_waiting = [&](const Flight& each) { return each.event == event && each.to == to; };
+  if (std::ranges::any_of(backlog_, is_waiting)) return true;
   return !flights_.All([&](uint32_t, const Flight& flight) {
     return flight.event != event || flight.to != to || flight.request != 0 ||
            (flight.tries > 1 && !IsCongested(to));
   });
 }
 
-void Spreader::MakeBulk(Flight* flight, const MemberView& to) {
-  flight->first_to = to.id();
-  if (flight->event->bytes() <= kBundleBytesMax) flight->burst = kBundleFragments;
-  Bulk& bulk = bulk_to_[to.id()];
-  if (SmoothedRtt(to) != Duration()) bulk.quickest = std::min(bulk.quickest, SmoothedRtt(to));
-  if (IsBundle(*flight->event) && ++bulk.bundles == kBundlesToOne) ++full_members_;
+void Spreader::SendBacklog(const HostId& member) {
+  // The sender waits no longer than this for a slow member, so the backlog would keep growing.
+  while (!backlog_.empty() && turn_.now - backlog_.front().began >= History::kYoung) {
+    if (backlog_.front().event == unsent_) unsent_ = nullptr;
+    backlog_.pop_front();
+  }
+  if (backlog_.empty() || IsAtLimit(member)) return;
+  const MemberView* const relay = view_.Find(member);
+  const bool can_relay = relay != nullptr && relay->is_up() && !IsSilent(member);
+  const Range place = {member.hi, member.hi, can_relay ? ZoneKey(*relay) : 0};
+  for (auto next = backlog_.begin(); next != backlog_.end();) {
+    const auto flight = next++;
+    if (flight->to != member && !(can_relay && flight->range.Covers(place))) continue;
+    if (flight->event == unsent_) unsent_ = nullptr;
+    flight->to = member;
+    BeginBulk(std::move(*flight));
+    backlog_.erase(flight);
+    if (IsAtLimit(member)) return;
+  }
+}
+
+void Spreader::BeginBulk(Flight flight) {
+  flight.first_to = flight.to;
+  if (flight.event->bytes() <= kBundleBytesMax) flight.burst = kBundleFragments;
+  Bulk& bulk = bulk_to_[flight.to];
+  const MemberView* const to = view_.Find(flight.to);
+  if (to != nullptr && SmoothedRtt(*to) != Duration())
+    bulk.quickest = std::min(bulk.quickest, SmoothedRtt(*to));
+  if (!IsBundle(*flight.event)) {
+    ++bulk.long_events;
+  } else if (++bulk.bundles == kBundlesToOne) {
+    ++full_members_;
+  }
+  Begin(std::move(flight));
 }
 
 void Spreader::Begin(Flight flight) {
   flight.began = turn_.now;
+  load_ += flight.load;
   constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / kTriesMax - 1;
   last_flight_ = last_flight_ % kNumberMax + 1;  // 0 means "no flight"
   Flight& begun = flights_[last_flight_];
   begun = std::move(flight);
-  if (!begun.is_bulk() || IsBundle(*begun.event)) return Launch(last_flight_, &begun);
-  bulk_to_[begun.to].backlog.push_back(last_flight_);
-  SendBacklog(begun.to);
-}
-
-void Spreader::SendBacklog(HostId member) {
-  Bulk& bulk = bulk_to_[member];
-  while (!bulk.backlog.empty() && bulk.long_events < bulk.limit) {
-    const uint32_t number = bulk.backlog.front();
-    bulk.backlog.erase(bulk.backlog.begin());
-    Flight* const flight = flights_.Find(number);
-    if (flight->event == unsent_) unsent_ = nullptr;
-    // The sender waits no longer for a slow member, so its backlog would grow without limit.
-    if (turn_.now - flight->began >= History::kYoung) {
-      flights_.Erase(number);
-      continue;
-    }
-    ++bulk.long_events;
-    Launch(number, flight);
-  }
-}
-
-void Spreader::Launch(uint32_t number, Flight* flight) {
-  flight->began = turn_.now;
-  load_ += flight->load;
-  Send(number, flight);
+  Send(last_flight_, &begun);
 }
 
 void Spreader::Send(uint32_t number, Flight* flight) {
@@ -112,7 +123,7 @@ void Spreader::Send(uint32_t number, Flight* flight) {
 UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const uint32_t number = answer.flight / kTriesMax;
   Flight* flight = flights_.Find(number);
-  if (flight == nullptr || flight->tries == 0 || !flight->range.Has(source.sender)) return nullptr;
+  if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
   const uint32_t answered = answer.flight % kTriesMax + 1;
   const bool was_queued =
@@ -124,15 +135,16 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   } else if (answered == 1) {
     mailer_.AddRoundTripTo(source.sender, turn_.now - flight->began);
   }
-  if (flight->is_bulk()) SendBacklog(flight->first_to);
+  const HostId first_to = flight->first_to;
+  UserEventRef received = answer.has_it ? flight->event : nullptr;
   if (answer.has_it) {
     if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
-    UserEventRef event = flight->event;
     End(number);
-    return event;
+  } else {
+    SendMissing(source, answer, was_queued, flight);
   }
-  SendMissing(source, answer, was_queued, flight);
-  return nullptr;
+  if (!first_to.is_zero()) SendBacklog(first_to);
+  return received;
 }
 
 void Spreader::SendMissing(const Source& source, const Answer& answer, bool was_queued,
@@ -201,7 +213,6 @@ void Spreader::End(uint32_t number) {
     Bulk& bulk = bulk_to_[flight.first_to];
     if (!IsBundle(*flight.event)) {
       --bulk.long_events;
-      SendBacklog(flight.first_to);
     } else if (bulk.bundles-- == kBundlesToOne) {
       --full_members_;
     }
@@ -214,12 +225,18 @@ void Spreader::End(uint32_t number) {
 void Spreader::GiveUp(uint32_t number) {
   const Flight ended = *flights_.Find(number);
   End(number);
+  if (ended.is_bulk()) SendBacklog(ended.first_to);
   if (roster_.IsWide(ended.range)) Cover(ended.event, ended.range, true);
 }
 
 bool Spreader::IsFull(const HostId& member) const {
   const Bulk* const bulk = bulk_to_.Find(member);
   return bulk != nullptr && bulk->bundles == kBundlesToOne;
+}
+
+bool Spreader::IsAtLimit(const HostId& member) const {
+  const Bulk* const bulk = bulk_to_.Find(member);
+  return bulk != nullptr && bulk->long_events >= bulk->limit;
 }
 
 bool Spreader::IsCongested(const HostId& member) const {
@@ -258,13 +275,10 @@ void Spreader::Run() {
 }
 
 void Spreader::Check() const {
-  size_t unsent = 0;  // A sum does not depend on the order of the map.
-  MUSTER_CHECK(bulk_to_.All([&unsent](const HostId&, const Bulk& bulk) {
-    unsent += bulk.backlog.size();
-    return bulk.backlog.empty() || bulk.long_events >= bulk.limit;
-  }));
-  MUSTER_CHECK(flights_.size() == timeouts_.size() + unsent && timeouts_.size() <= load_ &&
-               load_ <= timeouts_.size() * kBundleLoad);
+  MUSTER_CHECK(flights_.size() == timeouts_.size() && flights_.size() <= load_ &&
+               load_ <= flights_.size() * kBundleLoad);
+  for (const Flight& flight : backlog_) MUSTER_CHECK(IsAtLimit(flight.to));
+  MUSTER_CHECK(unsent_ == nullptr || !backlog_.empty());
 }
 
 }  // namespace muster::core::events

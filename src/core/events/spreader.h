@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <vector>
+#include <list>
 
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
@@ -52,7 +52,7 @@ class Spreader {
   // Quick members keep the window open, so a member behind a thin line needs a limit of its own.
   // At this many bundles, own events wait, and the member must pull the bundles of others.
   static constexpr size_t kBundlesToOne = 16;
-  // The limit of long events in transit to one member. Further ones wait in its backlog, so that
+  // The limit of long events in transit to one member. Further ones wait in the backlog, so that
   // they delay no other member. Agents up to 1.0.0 assemble only 32 events at a time.
   static constexpr size_t kLongToOneMin = 8;
   static constexpr size_t kLongToOneFirst = 12;
@@ -107,7 +107,7 @@ class Spreader {
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
     uint8_t burst = kFirstBurst;          // fragments at a time
-    uint8_t tries = 0;                    // messages without progress; 0 in a backlog
+    uint8_t tries = 0;                    // messages without progress
     TimePoint began = TimePoint();        // the first of these messages
     TimePoint sent = TimePoint();         // the last one
     Duration quickest = Duration::Max();  // round trip
@@ -119,10 +119,9 @@ class Spreader {
     size_t bundles = 0;
     size_t long_events = 0;               // in transit
     size_t limit = kLongToOneFirst;       // of `long_events`
-    std::vector<uint32_t> backlog;        // flights that have not been sent yet; oldest first
     Duration quickest = Duration::Max();  // the round trip to that member without a queue
   };
-  void MakeBulk(Flight* flight, const MemberView& to);
+  void BeginBulk(Flight flight);
   // Whether the response to a bulk flight was delayed by a queue.
   bool WasQueued(const Flight& flight, const HostId& from, bool is_for_last_try);
   void SendMissing(const Source& source, const Answer& answer, bool was_queued, Flight* flight);
@@ -133,8 +132,10 @@ class Spreader {
   // How many fragments follow an answer that has shown progress.
   uint8_t NextBurst(const Flight& flight, bool was_queued) const;
   void Begin(Flight flight);
-  void SendBacklog(HostId member);
-  void Launch(uint32_t number, Flight* flight);
+  // Begins waiting flights, up to the limit of the member, which can be the relay for any of its
+  // ranges.
+  void SendBacklog(const HostId& member);
+  bool IsAtLimit(const HostId& member) const;
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   bool IsFull(const HostId& member) const;
@@ -156,10 +157,11 @@ class Spreader {
   DeadlineHeap<uint32_t> timeouts_;
   uint32_t last_flight_ = 0;
   size_t window_ = kWindowCalm;
-  size_t load_ = 0;                  // of all flights in transit
+  size_t load_ = 0;                  // of all flights
   LookupMap<HostId, Bulk> bulk_to_;  // by `first_to`
   size_t full_members_ = 0;          // that have kBundlesToOne bundles
-  // The last own event, while all its flights are in backlogs. So the fastest member sets the pace.
+  std::list<Flight> backlog_;        // flights of long events that have not begun; oldest first
+  // The last own event, until one of its flights begins. So the fastest member sets the pace.
   UserEventRef unsent_;
   // The quickest answer to a bundle from the own zone, and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
