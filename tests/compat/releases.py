@@ -18,7 +18,7 @@ FOUND = "RELEASED_PROGRAMS"  # how `run` passes the result of all_programs() to 
 COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c", 5: "f88217f6", 7: "6e773404",
            9: "93918c75"}
 # The formats that no release has. They have records, but no program runs beside this one.
-UNRELEASED = [6, 8, 10, 11, 12]
+UNRELEASED = [6, 8, 10, 11, 12, 13]
 # The releases that have libmuster.
 WITH_LIBRARY = [commit for version, commit in COMMITS.items() if version >= 4]
 # The releases that have the Python, Go and JavaScript clients, and their conformance suite.
