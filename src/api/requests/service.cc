@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "src/api/http/long_places.h"
 #include "src/api/http/rights.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/shapes.h"

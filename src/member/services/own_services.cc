@@ -9,6 +9,7 @@
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/member/services/error_codes.h"
+#include "src/member/services/service_doctor.h"
 #include "src/model/error_codes.h"
 #include "src/model/service_fields.h"
 #include "src/model/service_reasons.h"
