@@ -218,17 +218,20 @@ def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool,
 
 
 def spawn(target: Callable[[], object], needs_greenlets: bool,
-          on_thread: Callable[[NativeThread], object] = lambda _: None) -> None:
+          on_thread: Callable[[NativeThread], object] = lambda _: None,
+          serves_asyncio: bool = False) -> None:
     """Never yields to other greenlets, because in a fork handler they would repeat their work.
 
     With `needs_greenlets`, those that the target starts run while it waits, as a handler expects.
+    With `serves_asyncio`, a greenlet stays in this thread, and runs while its asyncio loop waits.
+    gevent's locks cannot reliably pass a result to that loop from another thread.
     """
     def start_thread() -> None:
         on_thread(NativeThread(target, needs_greenlets))
 
     if not threads_are_green():
         start_thread()
-    elif _is_main_thread() or not _has_gevent_threads():
+    elif serves_asyncio or _is_main_thread() or not _has_gevent_threads():
         _thread.start_new_thread(target, ())
     elif _main_loop_of_pool():
         _hand_to_main_thread(target, needs_greenlets, start_thread)

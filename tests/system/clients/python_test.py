@@ -559,10 +559,39 @@ class PythonTest(python_programs.ProgramTest):
             import gevent, muster_client._threads
             muster_client._threads.MAIN_THREAD_TIMEOUT = 3600
             results = monkey.get_original("queue", "SimpleQueue")()
-            task = gevent.get_hub().threadpool.spawn(
-                lambda: results.put(asyncio.run(AsyncMuster().send("job"))))
-            assert isinstance(results.get(timeout=100), Receipt)
+
+            async def requests():
+                async with AsyncMuster() as muster:
+                    await muster.send("job", "1", key="a", retain=True)
+                    await muster.send("job", wait="all")
+                    return [await muster.members(), await muster.owners("key"),
+                            await muster.retained("job")]
+
+            task = gevent.get_hub().threadpool.spawn(lambda: results.put(asyncio.run(requests())))
+            assert all(results.get(timeout=100))
             task.get()
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_runs_asyncio_in_any_thread_without_further_threads(self):
+        self.execute("""
+            import gevent
+
+            async def work():
+                threads, handled = set(os.listdir("/proc/self/task")), asyncio.Queue()
+                async with AsyncMuster() as muster:
+                    events = await muster.subscribe("job")
+                    await muster.on_event("job", handled.put)
+                    for wait in None, 1:
+                        await muster.send("job", wait=wait)
+                        assert await anext(events) == await handled.get()
+                    assert set(os.listdir("/proc/self/task")) <= threads
+                done.append(muster)
+
+            done = []
+            asyncio.run(work())
+            gevent.get_hub().threadpool.apply(asyncio.run, (work(),))
+            monkey.get_original("_thread", "start_new_thread")(asyncio.run, (work(),))
+            until(lambda: len(done) == 3)
         """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
