@@ -489,6 +489,21 @@ class PythonTest(python_programs.ProgramTest):
                                   for each in sys._current_frames().values()))
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_native_thread_runs_the_timer_of_a_warning_and_has_no_monitor(self):
+        self.execute("""
+            import gevent
+
+            def warn(text):
+                gevent.spawn_later(
+                    1.5, lambda: monitors.append(gevent.get_hub().periodic_monitoring_thread))
+
+            monitors, gevent.config.monitor_thread = [], True
+            with Muster("/missing.sock", on_warning=warn) as lost:
+                monkey.get_original("_thread", "start_new_thread")(lost.resolve, ("web",))
+                until(lambda: monitors)
+            assert monitors == [None]
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_gevent_native_threads_work_while_the_main_thread_blocks(self):
         self.execute("""
             import gevent
