@@ -378,6 +378,18 @@ TEST_F(BurstCostTest, LongEventsCrossASlowLinkOnlyOnce) {
   ExpectNoSuspicion();
 }
 
+TEST_F(BurstCostTest, TheStartOfABurstDoesNotFloodSlowMembers) {
+  const LinkRate thin = {250'000, 500'000};
+  Add(6, kDefaultShare);
+  for (const int host : {3, 4, 5}) cluster_.network().SetHostRate(host, thin, thin);
+  Start();
+  for (int burst = 0; burst < 20; ++burst) {
+    Burst(0, 23, 65'000);
+    EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
+    ExpectNoSuspicion();
+  }
+}
+
 class RandomBurstTest : public BurstsTest, public ::testing::WithParamInterface<int> {
  protected:
   RandomBurstTest() : BurstsTest(Config()) {}

@@ -126,9 +126,8 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
   const uint32_t answered = answer.flight % kTriesMax + 1;
-  const bool was_queued =
-      flight->is_bulk() && WasQueued(*flight, source.sender, answered == flight->tries);
-  AdaptWindow(*flight, was_queued);
+  const Queue queue = MeasureQueue(*flight, source.sender, answered == flight->tries);
+  AdaptWindow(*flight, queue);
   if (answered == flight->tries) {
     mailer_.AddRoundTripTo(source.sender, turn_.now - flight->sent);
     flight->quickest = std::min(flight->quickest, turn_.now - flight->sent);
@@ -141,13 +140,13 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
     if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
     End(number);
   } else {
-    SendMissing(source, answer, was_queued, flight);
+    SendMissing(source, answer, queue, flight);
   }
   if (!first_to.is_zero()) SendBacklog(first_to);
   return received;
 }
 
-void Spreader::SendMissing(const Source& source, const Answer& answer, bool was_queued,
+void Spreader::SendMissing(const Source& source, const Answer& answer, Queue queue,
                            Flight* flight) {
   const uint32_t number = answer.flight / kTriesMax;
   // Questions for receipts go to all members again and again. The tree brings a large value.
@@ -161,7 +160,7 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, bool was_
   flight->has_spoken = true;
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
-    flight->burst = NextBurst(*flight, was_queued);
+    flight->burst = NextBurst(*flight, queue);
     flight->began = turn_.now;
     flight->tries = 0;
   } else if (flight->tries == kTriesMax) {
@@ -175,7 +174,9 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, bool was_
                     flight->burst);
 }
 
-bool Spreader::WasQueued(const Flight& flight, const HostId& from, bool is_for_last_try) {
+Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,
+                                       bool is_for_last_try) {
+  if (!flight.is_bulk()) return Queue::kNone;
   const bool is_bundle = IsBundle(*flight.event);
   Bulk& bulk = bulk_to_[flight.first_to];
   Duration& quickest = is_bundle ? quickest_[mailer_.IsFar(from) ? 1 : 0] : bulk.quickest;
@@ -183,21 +184,26 @@ bool Spreader::WasQueued(const Flight& flight, const HostId& from, bool is_for_l
   const Duration round_trip =
       turn_.now - (is_for_last_try && !is_bundle ? flight.sent : flight.began);
   quickest = std::min(quickest, round_trip);
-  if (is_bundle) return round_trip > quickest + kQueueMax;
+  if (is_bundle) return round_trip > quickest + kQueueMax ? Queue::kCongested : Queue::kNone;
   // A single event waits only behind its own fragments, which is no reason to slow it down.
-  return round_trip > quickest * 2 + kLongQueueMax && bulk.bundles + bulk.long_events > 1;
+  if (bulk.bundles + bulk.long_events == 1) return Queue::kNone;
+  const Duration delay = round_trip - quickest * 2;
+  if (delay > kLongQueueMax) return Queue::kCongested;
+  return delay > kQueueMax ? Queue::kShort : Queue::kNone;
 }
 
-void Spreader::AdaptWindow(const Flight& flight, bool was_queued) {
-  window_ = was_queued && window_ >= kWindowCalm ? std::max(window_ - kWindowStep, kWindowCalm)
-                                                 : std::min(window_ + 1, kWindowMax);
-  if (!flight.is_bulk()) return;
+void Spreader::AdaptWindow(const Flight& flight, Queue queue) {
+  const bool is_congested = queue == Queue::kCongested;
+  window_ = is_congested && window_ >= kWindowCalm ? std::max(window_ - kWindowStep, kWindowCalm)
+                                                   : std::min(window_ + 1, kWindowMax);
+  if (!flight.is_bulk() || queue == Queue::kShort) return;
   size_t& limit = bulk_to_[flight.first_to].limit;
-  limit = was_queued ? kLongToOneMin : std::min(limit + 2, kLongToOneMax);
+  limit = is_congested ? kLongToOneMin : std::min(limit + 2, kLongToOneMax);
 }
 
-uint8_t Spreader::NextBurst(const Flight& flight, bool was_queued) const {
-  if (was_queued && !IsBundle(*flight.event)) return kFirstBurst;
+uint8_t Spreader::NextBurst(const Flight& flight, Queue queue) const {
+  if (queue == Queue::kCongested && !IsBundle(*flight.event)) return kFirstBurst;
+  if (queue == Queue::kShort) return flight.burst;
   // A pulled event shares the link with any burst to that member, but is outside of its limits.
   const bool is_pulled = flight.range.first == flight.range.last;
   if (is_pulled && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;

@@ -61,8 +61,8 @@ class Spreader {
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
-  // The same for long events, plus one round trip. They slow down much more, so jitter must not
-  // count.
+  // Long events are allowed one more round trip. At kQueueMax they only stop speeding up. At this
+  // delay they slow down, and much more than bundles, so jitter must not count.
   static constexpr Duration kLongQueueMax = Duration::Millis(60);
 
   // With `only_values` (see Start), long events are announced first. Services are published at
@@ -121,16 +121,17 @@ class Spreader {
     size_t limit = kLongToOneFirst;       // of `long_events`
     Duration quickest = Duration::Max();  // the round trip to that member without a queue
   };
+  enum class Queue { kNone, kShort, kCongested };
   void BeginBulk(Flight flight);
-  // Whether the response to a bulk flight was delayed by a queue.
-  bool WasQueued(const Flight& flight, const HostId& from, bool is_for_last_try);
-  void SendMissing(const Source& source, const Answer& answer, bool was_queued, Flight* flight);
+  // The queue that has delayed the response to a bulk flight.
+  Queue MeasureQueue(const Flight& flight, const HostId& from, bool is_for_last_try);
+  void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
   void End(uint32_t number);
-  void AdaptWindow(const Flight& flight, bool was_queued);
+  void AdaptWindow(const Flight& flight, Queue queue);
   // The flight ends before its range has the event. Other members of the range get a Have.
   void GiveUp(uint32_t number);
   // How many fragments follow an answer that has shown progress.
-  uint8_t NextBurst(const Flight& flight, bool was_queued) const;
+  uint8_t NextBurst(const Flight& flight, Queue queue) const;
   void Begin(Flight flight);
   // Begins waiting flights, up to the limit of the member, which can be the relay for any of its
   // ranges.
