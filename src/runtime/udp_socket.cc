@@ -160,12 +160,18 @@ void UdpSocket::OnReceive(uv_udp_t* handle, ssize_t size, const uv_buf_t* buffer
 
 // Linux charges a packet to its socket until the next hop is resolved, or for 3 s if that host is
 // down. So such a packet gets a socket of its own. The kernel still sends it after close().
-bool UdpSocket::SendAsideIfUnresolved(const Address& to, std::string_view bytes) const {
+bool UdpSocket::SendAsideIfUnresolved(const Address& to, std::string_view bytes) {
+  const uint64_t now = uv_now(handle_.get()->loop);
+  if (to == resolved_ && now == resolved_at_) return false;
   if ((queued_ == 0 && !HasSendBacklog(fd_)) || !CanReach(bound_, to)) return false;
   const bool ipv6 = !to.is_v4();
   Address from = source_.is_set() && CanReach(source_, to) ? source_ : bound_;
   if (from.is_v4() != to.is_v4()) from = Address::V4(INADDR_ANY, 0);  // bound to [::]
-  if (!IsNextHopUnresolved(from, to)) return false;
+  if (!IsNextHopUnresolved(from, to)) {
+    resolved_ = to;
+    resolved_at_ = now;
+    return false;
+  }
   const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return false;
   const absl::Cleanup close_it = [fd] { close(fd); };

@@ -66,13 +66,16 @@ class UdpSocket {
   int Bind(uv_loop_t* loop, const Address& bind, int taken_over);
   void Configure();
   absl::Status Read();
-  bool SendAsideIfUnresolved(const Address& to, std::string_view bytes) const;
+  bool SendAsideIfUnresolved(const Address& to, std::string_view bytes);
   void Queue(const sockaddr* to, std::string_view bytes, uint32_t probe_sequence);
 
   Handle<uv_udp_t> handle_;
   int fd_ = -1;
   Address bound_;
   Address source_;
+  // The last destination whose next hop was resolved, and the loop's time of that lookup.
+  Address resolved_;
+  uint64_t resolved_at_ = 0;
   Counters counters_;
   size_t queued_ = 0;
   OnPacket on_packet_;

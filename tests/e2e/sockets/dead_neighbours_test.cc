@@ -139,6 +139,21 @@ TEST_P(DeadNeighboursTest, ASlowLinkStillFillsTheQueue) {
   EXPECT_EQ(sender_.counters().send_dropped, dropped) << "a dead host needs no place in the queue";
 }
 
+TEST_P(DeadNeighboursTest, AResolvedNextHopIsLookedUpOncePerLoopTurn) {
+  Send(Host(2), 1);
+  ASSERT_TRUE(Received(1));
+  Shell("tc qdisc add dev eth0 root tbf rate 8bit burst 2000 limit 10000000");
+  Send(Host(2), 5000);
+  const auto dropped = sender_.counters().send_dropped;
+  Shell("ip neighbour flush dev eth0");
+  Send(Host(2), 1);
+  EXPECT_EQ(sender_.counters().send_dropped, dropped + 1) << "it still takes the full queue";
+  uv_sleep(2);
+  uv_update_time(loop_.get());
+  Send(Host(2), 1);
+  EXPECT_EQ(sender_.counters().send_dropped, dropped + 1) << "it takes a temporary socket";
+}
+
 TEST_P(DeadNeighboursTest, TheNextHopOfARoutedAddressIsItsRouter) {
   const Address remote = *Address::Parse(Host(1).is_v4() ? "10.99.0.1" : "fd99::1");
   EXPECT_FALSE(IsNextHopUnresolved(Host(1), remote)) << "no route";
