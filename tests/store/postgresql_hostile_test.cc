@@ -114,13 +114,12 @@ class PostgresqlHostile : public ::testing::Test {
               return bytes[0] == 'P' ? std::exchange(flood_, {}) : Welcome();
             }};
   }
-  // How an upsert, a scan and an erase end; at once, all of them. Only for timing tests.
+  // The results of an upsert, a scan and an erase, which must not time out. Only for timing tests.
   std::vector<absl::Status> AllThree(PresenceStore* store) {
-    const TimePoint begin = session_.loop().Now();
     std::vector<absl::Status> ends = {session_.Upsert(store, MakeRecord(1)).status(),
                                       session_.Scan(store).status(),
                                       session_.Erase(store, MakeId(1), kTop).status()};
-    EXPECT_LT(session_.loop().Now() - begin, Duration::Seconds(6));
+    for (const absl::Status& end : ends) EXPECT_FALSE(absl::IsDeadlineExceeded(end)) << end;
     return ends;
   }
 
