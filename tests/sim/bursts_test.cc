@@ -378,16 +378,13 @@ TEST_F(BurstCostTest, LongEventsCrossASlowLinkOnlyOnce) {
   ExpectNoSuspicion();
 }
 
-TEST_F(BurstCostTest, TheStartOfABurstDoesNotFloodSlowMembers) {
-  const LinkRate thin = {250'000, 500'000};
-  Add(6, kDefaultShare);
-  for (const int host : {3, 4, 5}) cluster_.network().SetHostRate(host, thin, thin);
+TEST_F(BurstCostTest, TheStartOfABurstDoesNotOverflowTheQueueOfASlowLink) {
+  const LinkRate thin = {250'000, 90'000};
+  cluster_.network().SetHostRate(Add(2, kDefaultShare), thin, thin);
   Start();
-  for (int burst = 0; burst < 20; ++burst) {
-    Burst(0, 23, 65'000);
-    EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
-    ExpectNoSuspicion();
-  }
+  Burst(0, 46, 32'000);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
+  EXPECT_EQ(cluster_.network().counts().tail_drops, 0u);
 }
 
 class RandomBurstTest : public BurstsTest, public ::testing::WithParamInterface<int> {
