@@ -148,8 +148,9 @@ TEST_P(DeadNeighboursTest, AResolvedNextHopIsLookedUpOncePerLoopTurn) {
   Shell("ip neighbour flush dev eth0");
   Send(Host(2), 1);
   EXPECT_EQ(sender_.counters().send_dropped, dropped + 1) << "it still takes the full queue";
-  uv_sleep(2);
-  uv_update_time(loop_.get());
+  const uint64_t looked_up_at = uv_now(loop_.get());
+  ASSERT_TRUE(loop_.RunUntil([&] { return uv_now(loop_.get()) != looked_up_at; }));
+  ASSERT_EQ(sender_.queued(), UdpSocket::kQueuedMax);
   Send(Host(2), 1);
   EXPECT_EQ(sender_.counters().send_dropped, dropped + 1) << "it takes a temporary socket";
 }
