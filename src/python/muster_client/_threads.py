@@ -195,8 +195,13 @@ def _main_loop_of_pool() -> Any:
     return hub.loop if hub is not None and hub.main_hub else None
 
 
+def greenlets_can_stop() -> bool:
+    """Whether this thread's background work stops when the thread or its pool task ends."""
+    return _has_gevent_threads() and not _is_main_thread()
+
+
 def in_gevent_pool() -> bool:
-    return _has_gevent_threads() and not _is_main_thread() and _main_loop_of_pool() is not None
+    return greenlets_can_stop() and _main_loop_of_pool() is not None
 
 
 def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool,
@@ -231,7 +236,7 @@ def spawn(target: Callable[[], object], needs_greenlets: bool,
 
     if not threads_are_green():
         start_thread()
-    elif serves_asyncio or _is_main_thread() or not _has_gevent_threads():
+    elif serves_asyncio or not greenlets_can_stop():
         _thread.start_new_thread(target, ())
     elif _main_loop_of_pool():
         _hand_to_main_thread(target, needs_greenlets, start_thread)

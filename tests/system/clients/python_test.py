@@ -609,6 +609,56 @@ class PythonTest(python_programs.ProgramTest):
             until(lambda: len(done) == 3)
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_finishes_a_canceled_call_after_its_asyncio_loop_has_ended(self):
+        self.execute("""
+            import gevent, socket
+            silent = socket.create_server(("127.0.0.1", 0))
+            waiting, muster = AsyncMuster(f"127.0.0.1:{silent.getsockname()[1]}"), AsyncMuster()
+
+            async def cancel(call):
+                task = asyncio.ensure_future(call)
+                while not may_cancel:
+                    await asyncio.sleep(0.01)
+                task.cancel()
+
+            for start in (gevent.get_hub().threadpool.spawn,
+                          lambda f, *a: monkey.get_original("_thread", "start_new_thread")(f, a)):
+                for call in waiting.subscribe(), waiting.on_event("job", print):
+                    may_cancel = False
+                    start(asyncio.run, cancel(call))
+                    with silent.accept()[0] as connection:
+                        connection.settimeout(100)
+                        assert b"/v1/" in connection.recv(4096)
+                        may_cancel = True
+                        until(lambda: not connection.recv(4096))
+
+                registration = asyncio.run(muster.register("web", 1, drain=0.5))
+                may_cancel = False
+                start(asyncio.run, cancel(registration.aclose()))
+                until(lambda: registration._inner._is_draining)
+                may_cancel = True
+                until(lambda: not registration.is_registered)
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_stops_a_canceled_registration_after_its_asyncio_loop_has_ended(self):
+        self.execute(f"""
+            import gevent, signal
+            muster, ended = AsyncMuster(), []
+
+            def give_up(port):
+                call = asyncio.wait_for(muster.register("web", port, drain=0), 0.2)
+                raises(asyncio.TimeoutError, "", asyncio.run, call)
+                ended.append(port)
+
+            os.kill({self.host.agent.pid}, signal.SIGSTOP)
+            gevent.get_hub().threadpool.spawn(give_up, 1)
+            monkey.get_original("_thread", "start_new_thread")(give_up, (2,))
+            until(lambda: len(ended) == 2)
+            os.kill({self.host.agent.pid}, signal.SIGCONT)
+            down = lambda: muster._inner._agent.call("GET", "services", dict(status="down"))
+            until(lambda: [each["phase"] for each in down()["instances"]] == 2 * ["stopped"])
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
             import gevent.monkey
