@@ -2,6 +2,7 @@
 
 import datetime
 import re
+import time
 
 from tests.harness import checked_services as checked
 from tests.harness import warning_lines
@@ -29,13 +30,13 @@ def stop(process):
     assert process.wait(DEADLINE) == 0
 
 
-def expect_no_failure_or_warning(host):
+def expect_no_failure_or_warning(host, true_warnings):
     """A loaded machine can pause an agent, which that agent then records."""
     incidents = host.get("/v1/incidents")["incidents"]
     assert [each for each in incidents if each["failure"] and "was paused" not in str(each)] == []
     assert "note:" not in host.says("status --check", 0)
     assert re.findall(r"level=(?:warning|error) (?!event=self\.paused).*", host.log()) == []
-    assert warning_lines.unexpected(host.log()) == []
+    assert warning_lines.unexpected(host.log(), true_warnings) == []
 
 
 class PlannedWorkTest(RackTest):
@@ -62,6 +63,13 @@ class PlannedWorkTest(RackTest):
 
     def wait_for_refused_check(self):
         until(lambda: checked.failures(self.host, "shop")["n2"].get("reason"), "connection refused")
+
+    def restart_beside_cart(self):
+        """Returns the warning that `muster run` prints if it has no agent for a second."""
+        start = time.monotonic()
+        self.host.succeeds("restart")
+        self.host.says("why cart", 0, "run by 'muster run'")
+        return ["cart:8081 is not registered yet"] if time.monotonic() - start >= 1 else []
 
     def test_a_day_of_planned_work_records_no_failure_and_logs_no_warning(self):
         self.observer, self.host = observer, host = hosts = [self.rack.add(), self.rack.add()]
@@ -100,8 +108,8 @@ class PlannedWorkTest(RackTest):
 
         # An upgrade of the agents.
         save(hosts)
-        for each in hosts:
-            each.succeeds("restart")
+        observer.succeeds("restart")
+        true_warnings = self.restart_beside_cart()
         meet(hosts)
         observer.says("why cart", 0, "run by 'muster run'")  # it has reconnected
         self.expect("cart", "up")
@@ -131,7 +139,7 @@ class PlannedWorkTest(RackTest):
         observer.says("services cart --expect 0", 0)
         self.expect("shop", "up")
         for each in hosts:
-            expect_no_failure_or_warning(each)
+            expect_no_failure_or_warning(each, true_warnings)
 
     def test_an_instance_that_is_still_down_after_maintenance_gets_a_warning(self):
         host, = self.rack.start(1)
