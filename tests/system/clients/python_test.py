@@ -656,7 +656,7 @@ class PythonTest(python_programs.ProgramTest):
             until(lambda: len(ended) == 2)
             os.kill({self.host.agent.pid}, signal.SIGCONT)
             down = lambda: muster._inner._agent.call("GET", "services", dict(status="down"))
-            until(lambda: [each["phase"] for each in down()["instances"]] == 2 * ["stopped"])
+            until(lambda: [each["phase"] for each in down()["services"]] == 2 * ["stopped"])
         """, first=GEVENT, python=SERVER_PYTHON)
 
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
