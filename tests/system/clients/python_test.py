@@ -659,6 +659,20 @@ class PythonTest(python_programs.ProgramTest):
             until(lambda: [each["phase"] for each in down()["services"]] == 2 * ["stopped"])
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_warns_in_the_asyncio_loop_that_registers(self):
+        self.execute("""
+            import gevent
+
+            async def work():
+                loops = []
+                warn = lambda _: loops.append(asyncio.get_running_loop())
+                async with AsyncMuster("/missing.sock", on_warning=warn) as muster:
+                    await muster.register("web", 1)
+                assert loops == [asyncio.get_running_loop()]
+
+            gevent.get_hub().threadpool.apply(asyncio.run, (work(),))
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
             import gevent.monkey
