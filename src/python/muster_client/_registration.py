@@ -8,7 +8,7 @@ from typing import Iterator
 
 from . import _uwsgi
 from ._agent import STREAM_TIMEOUT, Agent, Backoff, as_muster_error, segment
-from ._lifetime import Resource
+from ._lifetime import POLL_INTERVAL, Resource
 from ._threads import threads_stall, watch_greenlets
 from ._types import Json, MusterError
 
@@ -56,12 +56,21 @@ class Registration(Resource):
         finally:
             super().close()
 
+    def _close_abandoned(self) -> None:
+        """Drains if the agent accepts the unfinished request, so that it records no crash."""
+        if not self._was_held:
+            while self._scope.awaits_response() and not self._scope.canceled.wait(POLL_INTERVAL):
+                pass
+            if (self._scope.peek_response() or b"").startswith(b"HTTP/1.1 2"):
+                self._is_held = self._was_held = True
+        self.close()
+
     def _report_crash(self) -> None:
         if self._fields["check"] not in (None, "none"):
             super().close()  # To the agent, a disconnect without a drain is a crash.
 
     def _start_drain(self) -> None:
-        if not self._is_draining:
+        if not self._drained_at:  # Another caller's request may not have reached the agent.
             self._is_draining = True
             self._publish_drain()
         if self._was_held and not self._drained_at:
@@ -72,9 +81,11 @@ class Registration(Resource):
         backoff, deadline = Backoff(self._agent, self._scope), time.monotonic() + BUSY_TIMEOUT
         while self.is_registered:  # Otherwise this could drain another process's instance.
             try:
-                self._agent.call("PUT", self._path, {"update": 1}, body)
+                self._agent.call("PUT", self._path, {"update": 1}, body, scope=self._scope)
                 return
             except MusterError as error:
+                if self.closed:
+                    return
                 if error.code not in ("busy", "unavailable") or time.monotonic() > deadline:
                     self._agent.warn(f"cannot drain the instance: {error}")
                     return
