@@ -56,21 +56,22 @@ class Registration(Resource):
         finally:
             super().close()
 
-    def _close_abandoned(self) -> None:
-        """Drains if the agent accepts the unfinished request, so that it records no crash."""
+    def _take_over(self) -> None:
+        """Lets close() drain the instance, so that the agent records no crash."""
         if not self._was_held:
             while self._scope.awaits_response() and not self._scope.canceled.wait(POLL_INTERVAL):
                 pass
             if (self._scope.peek_response() or b"").startswith(b"HTTP/1.1 2"):
                 self._is_held = self._was_held = True
-        self.close()
+        if not self._drained_at:
+            self._is_draining = False  # The greenlet's request may not have reached the agent.
 
     def _report_crash(self) -> None:
         if self._fields["check"] not in (None, "none"):
             super().close()  # To the agent, a disconnect without a drain is a crash.
 
     def _start_drain(self) -> None:
-        if not self._drained_at:  # Another caller's request may not have reached the agent.
+        if not self._is_draining:
             self._is_draining = True
             self._publish_drain()
         if self._was_held and not self._drained_at:

@@ -659,21 +659,14 @@ class PythonTest(python_programs.ProgramTest):
             until(lambda: [each["phase"] for each in down()["services"]] == 2 * ["stopped"])
         """, first=GEVENT, python=SERVER_PYTHON)
 
-    def test_python_second_close_waits_until_the_agent_has_the_drain(self):
-        self.execute(f"""
-            import signal
+    def test_python_on_warning_can_close_the_client_after_a_failed_drain(self):
+        self.execute("""
             warnings = []
-            registration = Muster(on_warning=warnings.append).register("web", 1, drain=0)
-            os.kill({self.host.agent.pid}, signal.SIGSTOP)
-            closers = [threading.Thread(target=registration.close) for _ in range(2)]
-            for each in closers:
-                each.start()
-                each.join(0.1)
-            was_registered = registration.is_registered
-            os.kill({self.host.agent.pid}, signal.SIGCONT)
-            for each in closers:
-                each.join()
-            assert was_registered and registration.closed and warnings == []
+            muster = Muster(on_warning=lambda text: (warnings.append(text), muster.close()))
+            muster.register("web", 1, drain=0)
+            muster._api._token = "not a token"
+            muster.close()
+            assert len(warnings) == 1 and "cannot drain" in warnings[0]
         """)
 
     def test_python_gevent_warns_in_the_asyncio_loop_that_registers(self):
