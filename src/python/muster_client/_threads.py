@@ -53,6 +53,11 @@ def _waits_natively() -> bool:
     return greenlets is not None and sum(not each.dead for each in greenlets) <= 2
 
 
+def can_trace(_record: object) -> bool:
+    """A log filter. gevent passes a log's lock on in the event loop, which native waits block."""
+    return _greenlets.get() is None or not threads_are_green()
+
+
 def threads_stall() -> bool:
     """Whether background threads run only while the process handles a request."""
     return _uwsgi.blocks_threads() and not threads_are_green()

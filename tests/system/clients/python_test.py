@@ -683,6 +683,28 @@ class PythonTest(python_programs.ProgramTest):
             gevent.get_hub().threadpool.apply(asyncio.run, (work(),))
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_resolves_from_a_native_thread_with_debug_logging(self):
+        self.execute("""
+            import logging
+
+            class SlowHandler(logging.Handler):
+                def emit(self, record):
+                    monkey.get_original("time", "sleep")(0.002)
+
+            def work():
+                with Muster() as muster:
+                    resolvers = [muster.resolve(f"s{number}") for number in range(6)]
+                    for _ in range(30):
+                        logging.info("working")
+                    lists = [each.instances() for each in resolvers]
+                results.append(lists)
+
+            results = []
+            logging.basicConfig(level=logging.DEBUG, handlers=[SlowHandler()])
+            monkey.get_original("_thread", "start_new_thread")(work, ())
+            until(lambda: results == [6 * [[]]])
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
             import gevent.monkey
