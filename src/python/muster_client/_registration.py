@@ -82,7 +82,7 @@ class Registration(Resource):
         backoff, deadline = Backoff(self._agent, self._scope), time.monotonic() + BUSY_TIMEOUT
         while self.is_registered:  # Otherwise this could drain another process's instance.
             try:
-                self._agent.call("PUT", self._path, {"update": 1}, body, scope=self._scope)
+                self._agent.call("PUT", self._path, {"update": 1}, body)
                 return
             except MusterError as error:
                 if self.closed:
