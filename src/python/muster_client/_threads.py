@@ -22,6 +22,7 @@ MAIN_THREAD_TIMEOUT, MAIN_THREAD_HANDLER_TIMEOUT = 0.5, 5.0
 
 # The greenlets of this thread. Set only in the client's native threads that run no handler.
 _greenlets = ContextVar[WeakSet[Any] | None]("greenlets", default=None)
+_in_callback = ContextVar("in_callback", default=False)
 
 
 def threads_are_green() -> bool:
@@ -55,7 +56,7 @@ def _waits_natively() -> bool:
 
 def can_trace(_record: object) -> bool:
     """A log filter. gevent passes a log's lock on in the event loop, which native waits block."""
-    return _greenlets.get() is None or not threads_are_green()
+    return _greenlets.get() is None or _in_callback.get() or not threads_are_green()
 
 
 def threads_stall() -> bool:
@@ -93,9 +94,11 @@ def user_callback() -> Iterator[None]:
         return
     gevent, add = sys.modules["gevent"], greenlets.update
     sys.modules["greenlet"].settrace(lambda _, pair: add(pair))  # for this thread only
+    token = _in_callback.set(True)
     try:
         yield
     finally:
+        _in_callback.reset(token)
         gevent.sleep(0)
         if _waits_natively() and not gevent.wait(timeout=1):  # The callback has set a timer.
             _greenlets.set(None)
