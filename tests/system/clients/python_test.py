@@ -705,6 +705,22 @@ class PythonTest(python_programs.ProgramTest):
             until(lambda: results == [6 * [[]]])
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_keeps_the_debug_log_of_a_request_in_on_warning(self):
+        self.execute("""
+            import logging.handlers
+            log, counts = logging.handlers.BufferingHandler(1000), []
+            logging.basicConfig(level=logging.DEBUG, handlers=[log])
+
+            def warn(_):
+                logging.getLogger("httpcore.http11").debug("a request")
+                counts.append(sum(each.msg == "a request" for each in log.buffer))
+
+            with Muster("/missing.sock", on_warning=warn) as muster:
+                monkey.get_original("_thread", "start_new_thread")(muster.resolve, ("web",))
+                until(lambda: counts)
+            assert counts[0] == 1
+        """, first=GEVENT, python=SERVER_PYTHON)
+
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
             import gevent.monkey
