@@ -104,6 +104,21 @@ def user_callback() -> Iterator[None]:
             _greenlets.set(None)
 
 
+@contextmanager
+def pinned_greenlet() -> Iterator[None]:
+    """Use this around the requests of a native thread that Python's exit may end.
+
+    If only the event loop refers to that thread's greenlet, greenlet 2 searches for a leak, which
+    raises an ImportError in the main thread.
+    """
+    is_needed = _greenlets.get() is not None and _is_patched()
+    references = 2 * [sys.modules["gevent"].getcurrent()] if is_needed else []
+    try:
+        yield
+    finally:
+        references.clear()
+
+
 def native_lock() -> Any:
     """A reentrant lock for code that never yields. A green lock can hang between native threads."""
     return getattr(_thread, "RLock")()

@@ -447,6 +447,29 @@ class PythonTest(python_programs.ProgramTest):
             del garbage
         """, first=GEVENT, python=DEBIAN_PYTHON))  # Python 3.14 never ends such a thread.
 
+    def test_python_gevent_registration_that_wakes_at_exit_raises_nothing_in_the_program(self):
+        self.assertEqual("ended\n", self.execute("""
+            import ctypes, sys
+            libc = ctypes.PyDLL(None)  # keeps the GIL; python.md describes greenlet 2's other bug
+
+            class WakeAtExit:
+                def __del__(self):
+                    libc.shutdown(connection, socket.SHUT_RDWR)
+                    until(lambda: libc.access(b"/proc/self/task/%d" % thread._native_id, os.F_OK))
+                    os.write(1, b"")  # Retaking the GIL runs greenlet's cleanup.
+                    os.write(1, b"ended\\n")
+
+            muster, held = Muster(), []
+            monkey.get_original("_thread", "start_new_thread")(
+                lambda: held.append(muster.register("web", 81)), ())
+            until(lambda: held and any(each.f_code.co_name == "recv"
+                                       for each in sys._current_frames().values()))
+            connection, thread = held[0]._scope.duplicate_socket(), held[0]._threads[0]
+            time.sleep = lambda _: libc.usleep(50_000)
+            sys.modules["last"] = type(sys)("last")  # Python frees this after disabling imports.
+            sys.modules["last"].garbage = WakeAtExit()
+        """, first=GEVENT, python=DEBIAN_PYTHON))
+
     def test_python_gevent_resolvers_and_registrations_wait_outside_the_event_loop(self):
         program = """
             import sys
