@@ -18,8 +18,11 @@ void Try(Codec* codec, std::string_view body) {
   if (codec->DecodeFrame(body, &message) != Reject::kNone) return;
   MUSTER_CHECK(message.updates.size() <= limits::kUpdatesPerFrameMax);
   MUSTER_CHECK(message.wanted.size() <= limits::kWantedPerFrameMax);
+  // kUnknown stands for any type of a later version, and has no number on the wire.
+  StreamMessage sent = message;
+  if (sent.type == StreamType::kUnknown) sent.type = static_cast<StreamType>(255);
   std::string again;
-  MUSTER_CHECK(codec->EncodeFrame(message, "", &again) != 0);
+  MUSTER_CHECK(codec->EncodeFrame(sent, "", &again) != 0);
   StreamMessage twice;
   MUSTER_CHECK(codec->DecodeFrame(std::string_view(again).substr(limits::kFrameHeaderBytes),
                                   &twice) == Reject::kNone);
