@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any, Callable, Iterator
 from weakref import WeakSet
 
-from . import _uwsgi
+from . import _greenlet2, _uwsgi
 
 STALL_CHECK_INTERVAL = 10.0
 STALL_CHECKS = 6
@@ -104,21 +104,6 @@ def user_callback() -> Iterator[None]:
             _greenlets.set(None)
 
 
-@contextmanager
-def pinned_greenlet() -> Iterator[None]:
-    """Use this around the requests of a native thread that Python's exit may end.
-
-    If only the event loop refers to that thread's greenlet, greenlet 2 searches for a leak, which
-    raises an ImportError in the main thread.
-    """
-    is_needed = _greenlets.get() is not None and _is_patched()
-    references = 2 * [sys.modules["gevent"].getcurrent()] if is_needed else []
-    try:
-        yield
-    finally:
-        references.clear()
-
-
 def native_lock() -> Any:
     """A reentrant lock for code that never yields. A green lock can hang between native threads."""
     return getattr(_thread, "RLock")()
@@ -180,7 +165,7 @@ class NativeThread:
         arguments = target, needs_greenlets
         # Thread.start() yields, and gevent's fork handler fails on a Thread from before its patch.
         if "gevent.monkey" in sys.modules:
-            _unpatched("start_new_thread")(self._run, arguments)
+            _unpatched("start_new_thread")(_greenlet2.pause_if_ended()(self._run), arguments)
         else:
             threading.Thread(target=self._run, args=arguments, name="muster", daemon=True).start()
 

@@ -188,7 +188,7 @@ class PythonGeventTest(python_programs.ProgramTest):
             class WakeAtExit:
                 def __del__(self):
                     exiting.set()
-                    until(lambda: not os.path.exists(f"/proc/self/task/{threads[0]}"))
+                    time.sleep(0.3)  # lets the thread wake
                     os.write(1, b"ended\\n")
 
             def pause_twice(event):
@@ -210,14 +210,12 @@ class PythonGeventTest(python_programs.ProgramTest):
 
     def test_python_gevent_registration_that_wakes_at_exit_raises_nothing_in_the_program(self):
         self.assertEqual("ended\n", self.execute("""
-            import ctypes, sys
-            libc = ctypes.PyDLL(None)  # keeps the GIL; python.md describes greenlet 2's other bug
+            import sys
 
             class WakeAtExit:
                 def __del__(self):
-                    libc.shutdown(connection, socket.SHUT_RDWR)
-                    until(lambda: libc.access(b"/proc/self/task/%d" % thread._native_id, os.F_OK))
-                    os.write(1, b"")  # Retaking the GIL runs greenlet's cleanup.
+                    held[0]._scope.cancel()
+                    time.sleep(0.3)  # lets the thread wake
                     os.write(1, b"ended\\n")
 
             muster, held = Muster(), []
@@ -225,8 +223,7 @@ class PythonGeventTest(python_programs.ProgramTest):
                 lambda: held.append(muster.register("web", 81)), ())
             until(lambda: held and any(each.f_code.co_name == "recv"
                                        for each in sys._current_frames().values()))
-            connection, thread = held[0]._scope.duplicate_socket(), held[0]._threads[0]
-            time.sleep = lambda _: libc.usleep(50_000)
+            time.sleep = monkey.get_original("time", "sleep")
             sys.modules["last"] = type(sys)("last")  # Python frees this after disabling imports.
             sys.modules["last"].garbage = WakeAtExit()
         """, first=GEVENT, python=DEBIAN_PYTHON))
