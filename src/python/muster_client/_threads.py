@@ -189,6 +189,7 @@ class NativeThread:
         finally:
             if _is_patched() and (hub := sys.modules["gevent.hub"]._get_hub()) is not None:
                 hub.destroy()  # Its descriptors would stay open.
+                hub.throw()  # A suspended greenlet is never freed.
             self._running.release()
 
 
@@ -215,17 +216,17 @@ def in_gevent_pool() -> bool:
 def _hand_to_main_thread(target: Callable[[], object], needs_greenlets: bool,
                          start_thread: Callable[[], None]) -> None:
     """From gevent's pool, starts a greenlet in the main thread, or a thread if that is blocked."""
-    started = _unpatched("allocate_lock")()
+    pending = {"start": start_thread}  # Once this is empty, a leftover timer keeps nothing alive.
 
     def fall_back(delay: float) -> None:
         _sleep_natively(delay)
-        if started.acquire(False):
-            start_thread()
+        if start := pending.pop("start", None):
+            start()
 
     _main_loop_of_pool().run_callback_threadsafe(
-        lambda: started.acquire(False) and _thread.start_new_thread(target, ()))
+        lambda: pending.pop("start", None) and _thread.start_new_thread(target, ()))
     if needs_greenlets:  # This timer fires only if the pool task is still waiting.
-        sys.modules["gevent"].spawn_later(MAIN_THREAD_HANDLER_TIMEOUT, fall_back, 0)
+        sys.modules["gevent"].get_hub().loop.timer(MAIN_THREAD_HANDLER_TIMEOUT).start(fall_back, 0)
     else:
         _unpatched("start_new_thread")(fall_back, (MAIN_THREAD_TIMEOUT,))
 

@@ -492,6 +492,29 @@ class PythonGeventTest(python_programs.ProgramTest):
             assert counts[0] == 1
         """, first=GEVENT, python=SERVER_PYTHON)
 
+    def test_python_gevent_frees_a_closed_handler_and_its_event_loop(self):
+        self.execute("""
+            import gc, gevent, weakref
+
+            def work():
+                def handle(_):
+                    hubs.add(gevent.get_hub())
+                    handlers.append(weakref.ref(handle))
+                clients.append(Muster())
+                clients[0].on_event("job", handle)
+                clients[0].send("job")
+
+            for start in (gevent.get_hub().threadpool.spawn,
+                          lambda f: monkey.get_original("_thread", "start_new_thread")(f, ())):
+                clients, handlers, hubs = [], [], weakref.WeakSet()
+                start(work)
+                until(lambda: handlers)
+                clients.pop().close()
+                hubs.discard(gevent.get_hub())
+                until(lambda: gc.collect() >= 0 and not hubs and not handlers[0]())
+        """, first=GEVENT + "; import muster_client._threads as t; t.STALL_CHECK_INTERVAL = 0.2",
+            python=SERVER_PYTHON)
+
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
             import gevent.monkey
