@@ -1,9 +1,7 @@
 """The Python client under gevent: in its main thread, its pool and native threads."""
 
 from tests.system.clients import python_programs
-from tests.system.clients.python_programs import DEBIAN_PYTHON, SERVER_PYTHON
-
-GEVENT = "from gevent import monkey; monkey.patch_all()"
+from tests.system.clients.python_programs import DEBIAN_PYTHON, GEVENT, SERVER_PYTHON
 
 
 class PythonGeventTest(python_programs.ProgramTest):

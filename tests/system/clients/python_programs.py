@@ -12,6 +12,7 @@ from tests.system.clients.applications import PYTHON
 SOURCE = Path(__file__).absolute().parents[3] / "src/python"
 DEBIAN_PYTHON = "/usr/bin/python3"
 SERVER_PYTHON = os.environ.get("SERVER_PYTHON", DEBIAN_PYTHON)  # has gunicorn and gevent
+GEVENT = "from gevent import monkey; monkey.patch_all()"
 PRELUDE = """
 import asyncio, os, queue, socket, threading, time, unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

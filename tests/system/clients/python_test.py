@@ -2,9 +2,7 @@
 
 from tests.harness import rack
 from tests.system.clients import python_programs
-from tests.system.clients.python_programs import SERVER_PYTHON
-
-GEVENT = "from gevent import monkey; monkey.patch_all()"
+from tests.system.clients.python_programs import GEVENT, SERVER_PYTHON
 
 
 class PythonTest(python_programs.ProgramTest):
