@@ -128,25 +128,30 @@ class Flag:
 
     def __init__(self) -> None:
         self._is_set = False
-        self._wakers: set[Callable[[], object]] = set()
+        self._wakers: dict[Callable[[], object], Any] = {}  # each with a lock, held while it runs
 
     def is_set(self) -> bool:
         return self._is_set
 
     def set(self) -> None:
         self._is_set = True
-        for wake in self._wakers.copy():
-            # The waiter's thread has just destroyed its event loop, or has already been woken.
-            with suppress(ValueError, RuntimeError):
-                wake()
+        for wake, lock in self._wakers.copy().items():
+            if lock.acquire(False):
+                try:
+                    # The waiter's event loop was destroyed, or it has already been woken.
+                    with suppress(ValueError, RuntimeError):
+                        wake()
+                finally:
+                    lock.release()
 
     def wait(self, seconds: float) -> bool:
         wake, wait = _new_waiter()
-        self._wakers.add(wake)
+        self._wakers[wake] = _unpatched("allocate_lock")()
         try:
             return self._is_set or wait(seconds)
         finally:
-            self._wakers.remove(wake)
+            # This thread may destroy its event loop next. The timeout is for a fork during set().
+            self._wakers.pop(wake).acquire(True, JOIN_TIMEOUT)
 
 
 def _disable_monitor() -> None:

@@ -492,7 +492,8 @@ class PythonGeventTest(python_programs.ProgramTest):
 
     def test_python_gevent_frees_a_closed_handler_and_its_event_loop(self):
         self.execute("""
-            import gc, gevent, weakref
+            import gc, gevent, weakref, muster_client._threads
+            muster_client._threads.STALL_CHECK_INTERVAL = 0.2
 
             def work():
                 def handle(_):
@@ -510,8 +511,22 @@ class PythonGeventTest(python_programs.ProgramTest):
                 clients.pop().close()
                 hubs.discard(gevent.get_hub())
                 until(lambda: gc.collect() >= 0 and not hubs and not handlers[0]())
-        """, first=GEVENT + "; import muster_client._threads as t; t.STALL_CHECK_INTERVAL = 0.2",
-            python=SERVER_PYTHON)
+        """, first=GEVENT, python=SERVER_PYTHON)
+
+    def test_python_gevent_waiter_keeps_its_event_loop_until_the_wakeup_has_returned(self):
+        self.execute("""
+            from muster_client import _threads
+            flag, event, steps = _threads.Flag(), threading.Event(), []
+
+            def wake():
+                event.set()
+                time.sleep(0.1)  # libuv's wakeup releases the GIL.
+                steps.append("woken")
+
+            _threads.JOIN_TIMEOUT, _threads._new_waiter = 3600, lambda: (wake, event.wait)
+            threading.Thread(target=lambda: (until(lambda: flag._wakers), flag.set())).start()
+            assert flag.wait(100) and steps == ["woken"]
+        """)
 
     def test_python_creates_no_event_loop_if_gevent_has_not_patched(self):
         self.execute("""
