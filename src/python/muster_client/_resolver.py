@@ -36,6 +36,7 @@ class Resolver(Resource):
         self._warning: str | None = None
         self._error = MusterError("timeout", f"the agent has not listed the service {name!r} yet")
         self._was_polling = False  # at the last fork
+        agent.cache_log_levels()
         super().__init__(agent)
         self._start(is_current=False)
 
