@@ -537,3 +537,14 @@ class PythonGeventTest(python_programs.ProgramTest):
                 until(lambda: warnings)
             assert "eventpoll" not in os.popen(f"ls -l /proc/{os.getpid()}/fd").read()
         """, python=SERVER_PYTHON)
+
+    def test_python_gevent_requests_after_resolve_do_not_take_the_lock_of_logging(self):
+        self.execute("""
+            import gevent, logging
+            muster, members = Muster(), []
+            missing = Muster("/missing.sock", on_warning=str)
+            gevent.get_hub().threadpool.apply(missing.resolve, ("web",))
+            with logging._lock:  # gevent cannot reliably pass it between native threads.
+                threading.Thread(target=lambda: members.extend(muster.members())).start()
+                until(lambda: members)
+        """, first=GEVENT, python=SERVER_PYTHON)

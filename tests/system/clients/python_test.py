@@ -254,16 +254,6 @@ class PythonTest(python_programs.ProgramTest):
             assert len(warnings) == 1 and "cannot drain" in warnings[0]
         """)
 
-    def test_python_requests_after_resolve_do_not_take_the_lock_of_logging(self):
-        self.execute("""
-            import logging
-            muster, members = Muster(), []
-            Muster("/missing.sock", on_warning=str).resolve("web")
-            with logging._lock:  # gevent cannot reliably pass it between native threads.
-                threading.Thread(target=lambda: members.extend(muster.members())).start()
-                until(lambda: members)
-        """)
-
     def test_python_requests_adapter_applies_max_retries(self):
         self.execute("""
             import requests, urllib3
