@@ -134,10 +134,12 @@ class PlainTest(sites.SiteTest):
             for end in sites.PARTIAL:
                 self.compare(200, f"http://web/stall?within={end}", peek=True)
                 self.compare(VARIES, f"http://web/close?within={end}")
-            rows = {"truncated": ("Truncated compression", lambda own: summary(own) == FAILS),
+            corrupt = "Corrupt compression", lambda own: summary(own) == FAILS
+            rows = {"truncated": corrupt, "invalid": corrupt,
                     "raw": (OLD_FETCH, lambda own: own.get("body") == "text")}
             for kind in sites.ENCODED:
                 self.compare(VARIES, f"http://web/encoded?kind={kind}", unless=rows.get(kind))
+            self.compare(FAILS, "http://web/encoded?kind=invalid&delay=0.1", unless=corrupt)
 
     def test_a_slow_server(self):
         self.serve(81, "pair").address = self.web.address

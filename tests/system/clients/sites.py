@@ -77,7 +77,7 @@ class Handler(applications.Handler):
             size = int(line, 16)
             yield self.rfile.read(size + 2)[:-2]
 
-    def on_reply(self, status=200, body=None, **headers):
+    def on_reply(self, status=200, body=None, delay=0, **headers):
         body = self.server.address.encode() if body is None else body
         self.send_response_only(int(status))
         if int(status) in (204, 304):
@@ -87,6 +87,9 @@ class Handler(applications.Handler):
         for name, value in {**headers, "Content-Length": len(body)}.items():
             self.send_header(name, value)
         self.end_headers()
+        if delay:
+            self.wfile.flush()
+            time.sleep(float(delay))
         self.wfile.write(b"" if self.command == "HEAD" else body)
 
     def on_loop(self):
@@ -95,9 +98,9 @@ class Handler(applications.Handler):
     def on_large(self):
         self.on_reply(body=b"0123456789" * 30_000)
 
-    def on_encoded(self, kind):
+    def on_encoded(self, kind, delay=0):
         encoding, body = ENCODED[kind]
-        self.on_reply(body=body, **{"Content-Encoding": encoding})
+        self.on_reply(body=body, delay=delay, **{"Content-Encoding": encoding})
 
     def on_slow(self):
         time.sleep(SLOW)
