@@ -125,8 +125,8 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   Flight* flight = flights_.Find(number);
   if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
-  const uint32_t answered = answer.flight % kTriesMax + 1;
-  const Queue queue = MeasureQueue(*flight, source.sender, answered == flight->tries);
+  const uint32_t answered = TryOf(answer, *flight);
+  const Queue queue = MeasureQueue(*flight, source.sender, answered);
   AdaptWindow(*flight, queue);
   if (answered == flight->tries) {
     mailer_.AddRoundTripTo(source.sender, turn_.now - flight->sent);
@@ -155,14 +155,14 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
     return GiveUp(number);
   }
   // What we have sent since may have changed that.
-  if (answer.flight % kTriesMax + 1 != flight->tries) return;
+  if (TryOf(answer, *flight) != flight->tries) return;
   flight->to = source.sender;
   flight->has_spoken = true;
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
     flight->burst = NextBurst(*flight, queue);
     flight->began = turn_.now;
-    flight->tries = 0;
+    flight->earlier_tries += std::exchange(flight->tries, 0);
   } else if (flight->tries == kTriesMax) {
     return;  // it cannot use what we send; the timeout ends this
   }
@@ -175,14 +175,15 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
 }
 
 Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,
-                                       bool is_for_last_try) {
+                                       uint32_t answered) {
   if (!flight.is_bulk()) return Queue::kNone;
+  if (answered > flight.tries) return Queue::kShort;  // unknown, so the limit must not change
   const bool is_bundle = IsBundle(*flight.event);
   Bulk& bulk = bulk_to_[flight.first_to];
   Duration& quickest = is_bundle ? quickest_[mailer_.IsFar(from) ? 1 : 0] : bulk.quickest;
   // A long event takes several round trips, so the time lost to retries must not count as a queue.
   const Duration round_trip =
-      turn_.now - (is_for_last_try && !is_bundle ? flight.sent : flight.began);
+      turn_.now - (answered == flight.tries && !is_bundle ? flight.sent : flight.began);
   quickest = std::min(quickest, round_trip);
   if (is_bundle) return round_trip > quickest + kQueueMax ? Queue::kCongested : Queue::kNone;
   // A single event waits only behind its own fragments, which is no reason to slow it down.

@@ -107,6 +107,7 @@ class Spreader {
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
     uint8_t burst = kFirstBurst;          // fragments at a time
+    uint32_t earlier_tries = 0;           // messages before the last progress
     uint8_t tries = 0;                    // messages without progress
     TimePoint began = TimePoint();        // the first of these messages
     TimePoint sent = TimePoint();         // the last one
@@ -124,7 +125,7 @@ class Spreader {
   enum class Queue { kNone, kShort, kCongested };
   void BeginBulk(Flight flight);
   // The queue that has delayed the response to a bulk flight.
-  Queue MeasureQueue(const Flight& flight, const HostId& from, bool is_for_last_try);
+  Queue MeasureQueue(const Flight& flight, const HostId& from, uint32_t answered);
   void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
   void End(uint32_t number);
   void AdaptWindow(const Flight& flight, Queue queue);
@@ -145,7 +146,11 @@ class Spreader {
   bool IsSilent(const HostId& member) const;
   // The number of a flight as it travels: it also says which try is answered.
   static uint32_t Stamp(uint32_t number, const Flight& flight) {
-    return number * kTriesMax + (flight.tries - 1u);
+    return number * kTriesMax + (flight.earlier_tries + flight.tries - 1u) % kTriesMax;
+  }
+  // The try that a response is for. Above `flight.tries`, it is from before the last progress.
+  static uint32_t TryOf(const Answer& answer, const Flight& flight) {
+    return (answer.flight - flight.earlier_tries) % kTriesMax + 1;
   }
 
   Turn& turn_;
