@@ -36,6 +36,13 @@ std::vector<core::events::Draft> Audience::Next(int sender, size_t count, size_t
   return drafts;
 }
 
+size_t Audience::NecessaryDatagrams(size_t count, size_t bytes) {
+  using core::events::Fragment;
+  const size_t content = bytes + 9;  // with the name and the lengths
+  const bool is_bundled = content <= core::events::kBundleBytesMax / 2;
+  return is_bundled ? Fragment::CountOf(count * content) : count * Fragment::CountOf(content);
+}
+
 void Audience::OnReport(int host, const core::EventReport& report) {
   using Kind = core::EventReport::Kind;
   if (report.part != core::kUserEventsPart) return;

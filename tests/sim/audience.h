@@ -30,6 +30,8 @@ class Audience {
 
   // The sender's next events. All must be sent, in this order.
   std::vector<core::events::Draft> Next(int sender, size_t count, size_t bytes = 100);
+  // The datagrams that such events fill on their way to one member.
+  static size_t NecessaryDatagrams(size_t count, size_t bytes);
 
   Seen seen(int host, int sender) const;
   // Whether each running host has come to the last event of each sender.

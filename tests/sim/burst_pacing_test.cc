@@ -40,6 +40,26 @@ class BurstPacingTest : public ::testing::TestWithParam<uint64_t> {
     cluster_.RunUntil([this] { return audience_.IsAtTheEnd(); }, Duration::Seconds(60));
     return (cluster_.now() - start).millis();
   }
+  // Returns the data datagrams of a burst, as a multiple of those that its events fill.
+  double DataCost(size_t events, size_t bytes) {
+    using core::events::BundleFragment;
+    using core::events::Fragment;
+    wire::Codec codec("default");
+    double datagrams = 0;
+    cluster_.network().SetFilter([&](int, int, Transports, std::string_view datagram) {
+      wire::Packet packet;
+      if (codec.DecodePacket(datagram, &packet) != wire::Reject::kNone) return false;
+      if (packet.body.starts_with(char{Fragment::kKind}) ||
+          packet.body.starts_with(char{BundleFragment::kKind}))
+        ++datagrams;
+      return false;
+    });
+    Deliver(events, bytes);
+    cluster_.RunFor(Duration::Seconds(1));
+    cluster_.network().SetFilter(nullptr);
+    return datagrams /
+           static_cast<double>(Audience::NecessaryDatagrams(events, bytes) * (cluster_.size() - 1));
+  }
   void TearDown() override {
     cluster_.RunFor(Duration::Seconds(15));
     EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
@@ -59,6 +79,23 @@ TEST_P(BurstPacingTest, ReorderingIsNotMistakenForCongestion) {
   cluster_.network().SetHostDelay(1, Duration::Millis(20), Duration::Millis(20));
   Start();
   EXPECT_LE(Deliver(1'000, 1'000), 900);
+}
+
+TEST_P(BurstPacingTest, ReorderedEventsOfAnySizeNeedAtMostOneAndAHalfTimesTheirDataDatagrams) {
+  Add(3);
+  Start();
+  for (size_t bytes = 64; bytes <= UserEvent::kPayloadBytesMax; bytes *= 2) {
+    EXPECT_LE(DataCost(10 + 200'000 / bytes, bytes), 1.5) << bytes;
+  }
+}
+
+TEST_P(BurstPacingTest, TheSameLimitHoldsOnASaturatedLink) {
+  Add(3);
+  cluster_.network().SetHostRate(2, kSlowLink, kSlowLink);
+  Start();
+  for (size_t bytes = 64; bytes <= UserEvent::kPayloadBytesMax; bytes *= 4) {
+    EXPECT_LE(DataCost(10 + 200'000 / bytes, bytes), 1.5) << bytes;
+  }
 }
 
 }  // namespace

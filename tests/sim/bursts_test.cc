@@ -280,10 +280,7 @@ class BurstCostTest : public BurstsTest {
     for (int host = 0; host < senders; ++host) Burst(host, events, bytes);
     EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
     cluster_.RunFor(Duration::Millis(100));  // duplicates can follow the last event
-    const size_t content = bytes + 9;        // with the name and the lengths
-    const size_t necessary = content <= kBundle / 2
-                                 ? core::events::Fragment::CountOf(events * content)
-                                 : events * core::events::Fragment::CountOf(content);
+    const size_t necessary = Audience::NecessaryDatagrams(events, bytes);
     return static_cast<double>(cluster_.network().counts().datagrams - before) /
            static_cast<double>(necessary * (cluster_.size() - 1)) / senders;
   }

@@ -132,6 +132,7 @@ void Mailer::SendEvent(const Address& to, const UserEventRef& event, Fragment he
                        const Window& missing, size_t max) {
   const FrameWriter content(turn_.now, *event, &frame_);
   const size_t count = Fragment::CountOf(content.size());
+  if (missing.next == count) return SendHave(to, *event, header.flight, header.range);
   size_t last = 0;
   for (size_t i = 0; i < count && max > 0; ++i) {
     if (!missing.Lacks(i)) continue;

@@ -30,7 +30,7 @@ class Mailer : public GuestMailer {
       : GuestMailer(turn, view, part), turn_(*turn), view_(view) {}
 
   // Sends those fragments of the event that are `missing`. `header` has the fields that do not
-  // follow from the event. At most `max` at a time.
+  // follow from the event. At most `max` at a time. If none is left, it sends a Have.
   void SendEvent(const Address& to, const UserEventRef& event, Fragment header,
                  const Window& missing = Window(), size_t max = 1);
   // Whether it takes more than one datagram. Some smaller ones count too.

@@ -1,6 +1,7 @@
 #include "src/core/events/spreader.h"
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 #include <utility>
 
@@ -146,6 +147,16 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   return received;
 }
 
+// The last fragment triggers the response. If most of the others are missing, it has probably
+// overtaken them, so they are retransmitted only if the next response lacks them too.
+Window Spreader::ChooseFragments(const Window& missing, Flight* flight) {
+  const int span = missing.held == 0 ? 0 : static_cast<int>(std::bit_width(missing.held)) + 1;
+  const int holes = span - std::popcount(missing.held);
+  const bool are_new = missing.next >= flight->received_end;
+  flight->received_end = missing.next + static_cast<uint64_t>(span);
+  return are_new && 2 * holes > flight->burst ? Window{flight->received_end} : missing;
+}
+
 void Spreader::SendMissing(const Source& source, const Answer& answer, Queue queue,
                            Flight* flight) {
   const uint32_t number = answer.flight / kTriesMax;
@@ -158,6 +169,7 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   if (TryOf(answer, *flight) != flight->tries) return;
   flight->to = source.sender;
   flight->has_spoken = true;
+  const Window fragments = ChooseFragments(answer.fragments, flight);
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
     flight->burst = NextBurst(*flight, queue);
@@ -170,7 +182,7 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   flight->sent = turn_.now;
   timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
   mailer_.SendEvent(source.from, flight->event,
-                    {.flight = Stamp(number, *flight), .range = flight->range}, answer.fragments,
+                    {.flight = Stamp(number, *flight), .range = flight->range}, fragments,
                     flight->burst);
 }
 

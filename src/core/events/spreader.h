@@ -106,6 +106,7 @@ class Spreader {
     HostId first_to = HostId();           // only of a bulk flight
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
+    uint64_t received_end = 0;            // the index after the last fragment that it has reported
     uint8_t burst = kFirstBurst;          // fragments at a time
     uint32_t earlier_tries = 0;           // messages before the last progress
     uint8_t tries = 0;                    // messages without progress
@@ -126,6 +127,8 @@ class Spreader {
   void BeginBulk(Flight flight);
   // The queue that has delayed the response to a bulk flight.
   Queue MeasureQueue(const Flight& flight, const HostId& from, uint32_t answered);
+  // The fragments to send after a response that reports these as `missing`.
+  static Window ChooseFragments(const Window& missing, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
   void End(uint32_t number);
   void AdaptWindow(const Flight& flight, Queue queue);
