@@ -98,5 +98,17 @@ TEST_P(BurstPacingTest, TheSameLimitHoldsOnASaturatedLink) {
   }
 }
 
+// The quota holds 130 of these events. The slow member receives about 14 in a second.
+TEST_P(BurstPacingTest, TheSenderContinuesAsASlowMemberReceivesItsEvents) {
+  Add(3);
+  cluster_.network().SetHostRate(2, kSlowLink, kSlowLink);
+  Start();
+  cluster_.bursts().Send(0, audience_.Next(0, 170, 16'000));
+  cluster_.RunFor(Duration::Seconds(1));
+  EXPECT_GT(cluster_.bursts().unsent(0), 0u);
+  cluster_.RunFor(Duration::Seconds(6));
+  EXPECT_EQ(cluster_.bursts().unsent(0), 0u);
+}
+
 }  // namespace
 }  // namespace muster::sim

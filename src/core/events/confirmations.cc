@@ -49,6 +49,9 @@ void Confirmations::Run() {
       return each.is_done || member == nullptr || !member->is_up();
     });
     missing_ = open_.size();
+    // A slow member can need seconds for the goal, so free what all have received so far.
+    if (missing_ > 0)
+      history_.Confirm(goal_.subject, std::ranges::min(open_, {}, &Open::latest).latest);
     asked_ = 0;
     waits_ = std::min(waits_ + 1, kWaitsMax);
   }
@@ -70,6 +73,7 @@ void Confirmations::Ask(size_t count) {
 void Confirmations::OnPosition(const Source& source, const Position& position) {
   const auto open = std::ranges::lower_bound(open_, source.sender, {}, &Open::member);
   if (open == open_.end() || open->member != source.sender || open->is_done) return;
+  open->latest = position.latest;
   open->is_done = position.latest >= goal_.latest;
   if (open->is_done && --missing_ == 0) return End();
   if (asked_ < open_.size()) Ask(1);

@@ -55,6 +55,7 @@ class Confirmations {
   struct Open {
     HostId member;
     bool is_done = false;
+    Sequence latest = {};  // the last of our events that it has received
   };
   bool must_begin() const;
   void Begin();

@@ -52,7 +52,7 @@ class History {
   // out the later ones while they are young.
   void Confirm(const HostId& self, const Sequence& last) {
     self_ = self;
-    confirmed_ = last;
+    confirmed_ = std::max(confirmed_, last);
   }
   // As RoomAt, for this member, if all senders have their events confirmed.
   TimePoint OwnRoomAt(size_t bytes) const { return RoomInShareAt(self_, bytes, confirmed_); }
