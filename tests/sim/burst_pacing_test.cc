@@ -110,5 +110,15 @@ TEST_P(BurstPacingTest, TheSenderContinuesAsASlowMemberReceivesItsEvents) {
   EXPECT_EQ(cluster_.bursts().unsent(0), 0u);
 }
 
+TEST_P(BurstPacingTest, ShortBurstsFromASlowSenderCauseNoSuspicion) {
+  Add(5);
+  cluster_.network().SetHostRate(0, kSlowLink, kSlowLink);
+  Start();
+  for (const size_t bytes : {6'500u, 4'096u, 16'000u}) {
+    Deliver(15, bytes);
+    cluster_.RunFor(Duration::Seconds(5));
+  }
+}
+
 }  // namespace
 }  // namespace muster::sim

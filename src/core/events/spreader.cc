@@ -79,15 +79,22 @@ void Spreader::SendBacklog(const HostId& member) {
   }
 }
 
+uint8_t Spreader::FirstBurst(const Flight& flight, const Bulk& bulk) {
+  const bool is_near = bulk.quickest <= kNearMax;
+  if (is_near ? bulk.limit == kLongToOneMax : bulk.limit > kLongToOneFirst) return flight.burst;
+  // A slow relay would respond to one fragment in time, and then delay the event for its zone.
+  return mailer_.IsFar(flight.to) && roster_.IsWide(flight.range) ? kFirstBurst : 1;
+}
+
 void Spreader::BeginBulk(Flight flight) {
   flight.first_to = flight.to;
-  if (flight.event->bytes() <= kBundleBytesMax) flight.burst = kBundleFragments;
+  flight.burst = flight.usual_burst();
   Bulk& bulk = bulk_to_[flight.to];
   const MemberView* const to = view_.Find(flight.to);
   if (to != nullptr && SmoothedRtt(*to) != Duration())
     bulk.quickest = std::min(bulk.quickest, SmoothedRtt(*to));
   if (!IsBundle(*flight.event)) {
-    ++bulk.long_events;
+    if (++bulk.long_events > 1) flight.burst = FirstBurst(flight, bulk);
   } else if (++bulk.bundles == kBundlesToOne) {
     ++full_members_;
   }
@@ -215,8 +222,12 @@ void Spreader::AdaptWindow(const Flight& flight, Queue queue) {
 }
 
 uint8_t Spreader::NextBurst(const Flight& flight, Queue queue) const {
-  if (queue == Queue::kCongested && !IsBundle(*flight.event)) return kFirstBurst;
-  if (queue == Queue::kShort) return flight.burst;
+  if (queue == Queue::kCongested && !IsBundle(*flight.event))
+    return std::min(flight.burst, std::clamp<uint8_t>(flight.burst / 2, 2, kFirstBurst));
+  if (queue == Queue::kShort)
+    return IsCongested(flight.to) ? flight.burst : std::max(flight.burst, kFirstBurst);
+  if (flight.is_bulk() && flight.burst == 1 && flight.next_missing == 1)
+    return flight.usual_burst();
   // A pulled event shares the link with any burst to that member, but is outside of its limits.
   const bool is_pulled = flight.range.first == flight.range.last;
   if (is_pulled && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;

@@ -64,6 +64,8 @@ class Spreader {
   // Long events are allowed one more round trip. At kQueueMax they only stop speeding up. At this
   // delay they slow down, and much more than bundles, so jitter must not count.
   static constexpr Duration kLongQueueMax = Duration::Millis(60);
+  // Up to this round trip, an additional one is a small price for testing the link.
+  static constexpr Duration kNearMax = Duration::Millis(20);
 
   // With `only_values` (see Start), long events are announced first. Services are published at
   // startup, when many members would drop the fragments because they do not know the sender yet.
@@ -114,6 +116,10 @@ class Spreader {
     TimePoint sent = TimePoint();         // the last one
     Duration quickest = Duration::Max();  // round trip
 
+    // The fragments to start with on a link that has room for them.
+    uint8_t usual_burst() const {
+      return event->bytes() <= kBundleBytesMax ? kBundleFragments : kFirstBurst;
+    }
     bool is_bulk() const { return !first_to.is_zero(); }
   };
   // The open bulk flights to one member.
@@ -125,6 +131,8 @@ class Spreader {
   };
   enum class Queue { kNone, kShort, kCongested };
   void BeginBulk(Flight flight);
+  // The fragments that the flight of a long event starts with, if others are open to that member.
+  uint8_t FirstBurst(const Flight& flight, const Bulk& bulk);
   // The queue that has delayed the response to a bulk flight.
   Queue MeasureQueue(const Flight& flight, const HostId& from, uint32_t answered);
   // The fragments to send after a response that reports these as `missing`.
