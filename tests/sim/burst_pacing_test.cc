@@ -120,5 +120,13 @@ TEST_P(BurstPacingTest, ShortBurstsFromASlowSenderCauseNoSuspicion) {
   }
 }
 
+// The sender's link would need 1.7 s for the eight copies of the tree.
+TEST_P(BurstPacingTest, MembersPullASingleEventOfASlowSenderFromEachOther) {
+  Add(12);
+  cluster_.network().SetHostRate(0, kSlowLink, kSlowLink);
+  Start();
+  EXPECT_LE(Deliver(1, 50'000), 1'200);
+}
+
 }  // namespace
 }  // namespace muster::sim

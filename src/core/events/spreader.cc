@@ -94,7 +94,13 @@ void Spreader::BeginBulk(Flight flight) {
   if (to != nullptr && SmoothedRtt(*to) != Duration())
     bulk.quickest = std::min(bulk.quickest, SmoothedRtt(*to));
   if (!IsBundle(*flight.event)) {
-    if (++bulk.long_events > 1) flight.burst = FirstBurst(flight, bulk);
+    if (++bulk.long_events > 1) {
+      flight.burst = FirstBurst(flight, bulk);
+    } else if (flight.burst == kFirstBurst && !mailer_.IsFar(flight.to)) {
+      // The quick response to an announcement keeps the timeout short. On a slow uplink, most
+      // flights then end early, and their members pull the event from a faster peer.
+      if (std::min(bulk.quickest, mailer_.hop_time()) <= kNearMax) flight.is_known = true;
+    }
   } else if (++bulk.bundles == kBundlesToOne) {
     ++full_members_;
   }
