@@ -128,5 +128,14 @@ TEST_P(BurstPacingTest, MembersPullASingleEventOfASlowSenderFromEachOther) {
   EXPECT_LE(Deliver(1, 50'000), 1'200);
 }
 
+// One copy of the burst needs 4.6 s.
+TEST_P(BurstPacingTest, PullsDoNotCrowdABurstOutOfASlowLinkBetweenZones) {
+  Add(12);
+  for (int host = 0; host < 12; ++host) cluster_.PlaceInZone(host, host % 2);
+  cluster_.network().SetLinks(Duration::Millis(20), kSlowLink);
+  Start();
+  EXPECT_LE(Deliver(15, 65'000), 6'500);
+}
+
 }  // namespace
 }  // namespace muster::sim

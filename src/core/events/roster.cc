@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/base/hash.h"
+#include "src/core/members/rtt.h"
 #include "src/wire/level.h"
 #include "src/wire/zone.h"
 
@@ -15,6 +16,16 @@ uint64_t ZoneKey(const MemberView& member) {
   Digest digest;
   digest.Add(zone);
   return digest.value() | 2;
+}
+
+Duration ShortestRtt(const View& view, uint64_t zone) {
+  Duration shortest;
+  for (const MemberView& member : view.table().all()) {
+    const Duration rtt = SmoothedRtt(member);
+    const bool is_shorter = rtt != Duration() && (shortest == Duration() || rtt < shortest);
+    if (is_shorter && (zone == 0 || ZoneKey(member) == zone)) shortest = rtt;
+  }
+  return shortest;
 }
 
 void Roster::OnMember(const HostId& id) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "src/base/ids.h"
+#include "src/base/time.h"
 #include "src/core/common/turn.h"
 #include "src/core/events/messages.h"
 #include "src/core/members/view.h"
@@ -13,6 +14,8 @@ namespace muster::core::events {
 
 // Stands for the zone of a member. It is never 0.
 uint64_t ZoneKey(const MemberView& member);
+// The shortest round trip of probes to a member of this zone (0: of any zone), or zero if unknown.
+Duration ShortestRtt(const View& view, uint64_t zone = 0);
 
 // The members that are up, sorted by id, so that a range of ids means the same members everywhere.
 // A few changes are made in place, and many sort it again. Eight bytes a member; twice with zones.

@@ -178,6 +178,7 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   if (answer.fragments.next == Answer::kBusy || !mailer_.CanRead(source.sender, *flight->event)) {
     return GiveUp(number);
   }
+  if (CompetesWithTree(*flight, TryOf(answer, *flight))) return End(number);
   // What we have sent since may have changed that.
   if (TryOf(answer, *flight) != flight->tries) return;
   flight->to = source.sender;
@@ -197,6 +198,19 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   mailer_.SendEvent(source.from, flight->event,
                     {.flight = Stamp(number, *flight), .range = flight->range}, fragments,
                     flight->burst);
+}
+
+bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
+  const UserEvent& event = *flight.event;
+  const bool is_pulled = flight.is_direct() && flight.request == 0;
+  if (!is_pulled || only_values_ || flight.burst > kFirstBurst) return false;
+  if (turn_.now - event.sent_at >= History::kYoung) return false;
+  if (!roster_.has_zones() || !mailer_.IsFar(flight.to)) return false;
+  const MemberView& to = *view_.Find(flight.to);
+  const Duration usual =
+      SmoothedRtt(to) != Duration() ? SmoothedRtt(to) : ShortestRtt(view_, ZoneKey(to));
+  const Duration round_trip = turn_.now - (answered == flight.tries ? flight.sent : flight.began);
+  return usual != Duration() && round_trip > usual + kQueueMax;
 }
 
 Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,
@@ -235,8 +249,7 @@ uint8_t Spreader::NextBurst(const Flight& flight, Queue queue) const {
   if (flight.is_bulk() && flight.burst == 1 && flight.next_missing == 1)
     return flight.usual_burst();
   // A pulled event shares the link with any burst to that member, but is outside of its limits.
-  const bool is_pulled = flight.range.first == flight.range.last;
-  if (is_pulled && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;
+  if (flight.is_direct() && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;
   const bool is_slow = turn_.now - flight.sent > flight.quickest + kQueueMax;
   if (flight.event->is_large() && is_slow) return std::max<uint8_t>(flight.burst / 2, 1);
   return std::min<uint8_t>(flight.burst * 2, Window::kSize);

@@ -120,6 +120,7 @@ class Spreader {
     uint8_t usual_burst() const {
       return event->bytes() <= kBundleBytesMax ? kBundleFragments : kFirstBurst;
     }
+    bool is_direct() const { return range.first == range.last; }  // for a pull or a receipt
     bool is_bulk() const { return !first_to.is_zero(); }
   };
   // The open bulk flights to one member.
@@ -138,6 +139,9 @@ class Spreader {
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
+  // Whether this flight has just begun to serve a pull across a busy link between zones. The tree
+  // is probably still bringing the event, and a copy for each member would delay it.
+  bool CompetesWithTree(const Flight& flight, uint32_t answered) const;
   void End(uint32_t number);
   void AdaptWindow(const Flight& flight, Queue queue);
   // The flight ends before its range has the event. Other members of the range get a Have.
