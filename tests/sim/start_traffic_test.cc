@@ -68,5 +68,21 @@ TEST_F(StartTrafficTest, AnUnansweredRequestIsRepeatedPromptlyAfterManyMatches) 
   EXPECT_GE(requests, 6);  // three each for events and services
 }
 
+TEST_F(StartTrafficTest, DistantHostsDoNotRepeatARequestBeforeItsResponseCanArrive) {
+  constexpr int kHosts = 32;
+  int requests = 0;
+  cluster_.network().SetFilter([&](int, int, Transports, std::string_view bytes) {
+    requests += IsRequest(bytes) ? 1 : 0;
+    return false;
+  });
+  Start(kHosts);
+  for (int host = 0; host < kHosts; ++host) {
+    cluster_.network().SetHostDelay(host, Duration::Millis(50), Duration::Millis(50));
+  }
+  cluster_.RunFor(Duration::Seconds(5));
+  for (int host = 0; host < kHosts; ++host) EXPECT_TRUE(IsSynchronized(host)) << "host " << host;
+  EXPECT_LE(requests, 17 * kHosts);
+}
+
 }  // namespace
 }  // namespace muster::sim

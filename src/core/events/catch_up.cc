@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/core/events/match_report.h"
+#include "src/core/events/roster.h"
 #include "src/core/members/rtt.h"
 
 namespace muster::core::events {
@@ -205,7 +206,7 @@ TimePoint CatchUp::ask_at() const {
   }
   const int tries = is_current() ? std::min(unanswered_, 2 * kTriesPerPeer) : 0;
   return std::max({since, progress_at_, asked_at_}) +
-         std::min(kFirstPatience * (int64_t{1} << tries), period);
+         std::min(shortest_rtt_ + kFirstPatience * (int64_t{1} << tries), period);
 }
 
 const MemberView* CatchUp::TakeAsk() {
@@ -213,6 +214,7 @@ const MemberView* CatchUp::TakeAsk() {
   asked_at_ = turn_.now;
   sync_.is_next_due = false;
   if (is_whole()) return NextPeer();
+  shortest_rtt_ = ShortestRtt(view_);
   const MemberView* peer = nullptr;
   if (++unanswered_ <= kTriesPerPeer) {
     const bool repeats = IsAlive(sync_.asked) && NeedsMatch(sync_.asked);

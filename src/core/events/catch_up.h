@@ -182,6 +182,7 @@ class CatchUp {
   size_t places_[3] = {turn_.self_tag(), turn_.self_tag(), turn_.self_tag()};
   TimePoint asked_at_;
   TimePoint progress_at_;  // when a comparison with a peer or a bulk transfer last advanced
+  Duration shortest_rtt_;  // no response to the last request can arrive sooner
   int unanswered_ = 0;
 };
 
