@@ -1,4 +1,4 @@
-// Bursts on networks that reorder or queue datagrams, but do not drop them.
+// Bursts on networks that reorder, queue or delay datagrams.
 
 #include <cstddef>
 #include <cstdint>
@@ -135,6 +135,24 @@ TEST_P(BurstPacingTest, PullsDoNotCrowdABurstOutOfASlowLinkBetweenZones) {
   cluster_.network().SetLinks(Duration::Millis(20), kSlowLink);
   Start();
   EXPECT_LE(Deliver(15, 65'000), 6'500);
+}
+
+TEST_P(BurstPacingTest, ALongerRouteBetweenZonesDoesNotBlockPulls) {
+  Add(12);
+  for (int host = 0; host < 12; ++host) cluster_.PlaceInZone(host, host % 2);
+  cluster_.network().SetLinks(Duration::Millis(30));
+  Start();
+  const TimePoint until = cluster_.now() + Duration::Seconds(3);
+  wire::Codec codec("default");
+  cluster_.network().SetFilter([&](int from, int to, Transports, std::string_view datagram) {
+    wire::Packet packet;
+    return cluster_.now() < until && from % 2 != to % 2 &&
+           codec.DecodePacket(datagram, &packet) == wire::Reject::kNone &&
+           packet.type == wire::PacketType::kPart;
+  });
+  cluster_.network().SetLinks(Duration::Millis(80));
+  EXPECT_LE(Deliver(3, 30'000), 9'000);
+  cluster_.network().SetFilter(nullptr);
 }
 
 }  // namespace

@@ -42,6 +42,9 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
   if (member == nullptr || !mailer_.CanRead(to, *event)) return;
+  // Other members leave such a pull to the sender, and one try fails if the route has got longer.
+  if (request == 0 && event->sender == turn_.identity.id && mailer_.IsFar(to))
+    std::erase(silent_, to);
   Begin({.event = event,
          .range = {to.hi, to.hi},
          .is_known = request != 0,
@@ -210,7 +213,19 @@ bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
   const Duration usual =
       SmoothedRtt(to) != Duration() ? SmoothedRtt(to) : ShortestRtt(view_, ZoneKey(to));
   const Duration round_trip = turn_.now - (answered == flight.tries ? flight.sent : flight.began);
-  return usual != Duration() && round_trip > usual + kQueueMax;
+  if (usual == Duration() || round_trip <= usual + kQueueMax) return false;
+  // The delay can have other causes, and only the sender knows whether the tree is still active.
+  // The requester asks it next.
+  if (event.sender != turn_.identity.id) {
+    const MemberView* const sender = view_.Find(event.sender);
+    return sender != nullptr && sender->state == wire::State::kAlive;
+  }
+  const Range place = {flight.to.hi, flight.to.hi, ZoneKey(to)};
+  const auto is_of_tree = [&](const Flight& each) {
+    return each.event == flight.event && !each.is_direct() && each.range.Covers(place);
+  };
+  return std::ranges::any_of(backlog_, is_of_tree) ||
+         !flights_.All([&](uint32_t, const Flight& each) { return !is_of_tree(each); });
 }
 
 Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,
