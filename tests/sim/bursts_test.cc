@@ -121,6 +121,27 @@ TEST_F(BurstsTest, TheSenderResumesOnceAPausedMemberFailsAndThatMemberReportsAGa
   EXPECT_EQ(seen.events + seen.in_gaps, 5 * kShare);
 }
 
+// The pulls exclude events from before the member's start, and wait at the sender for 2 s.
+TEST_F(BurstsTest, ANewMemberGetsEventsThatItPulledWhileTheSenderWasPaused) {
+  Add(2);
+  cluster_.StartTogether();
+  cluster_.RunFor(Duration::Millis(200));
+  cluster_.network().SetFilter([](int, int, Transports, std::string_view bytes) {
+    return bytes.find("dropped") != std::string_view::npos;
+  });
+  core::events::Draft first = std::move(audience_.Next(0, 1)[0]);
+  first.name = "dropped";
+  ASSERT_TRUE(cluster_.events().Send(0, std::move(first)).status.ok());
+  cluster_.RunFor(Duration::Millis(50));
+  ASSERT_TRUE(SendNow(0, 1));
+  cluster_.RunFor(Duration::Millis(500));
+  cluster_.faults().Pause(0);
+  cluster_.RunFor(Duration::Seconds(2));
+  cluster_.network().SetFilter(nullptr);
+  cluster_.faults().Resume(0);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(5)), "");
+}
+
 TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToItsEventQuotaEvery10Seconds) {
   Add(6);
   Start();

@@ -73,6 +73,13 @@ void Pulls::StopAsking(Wanted* wanted) {
   if (std::exchange(wanted->is_asking, false)) --asking_;
 }
 
+void Pulls::RepeatRound(Wanted* wanted, Duration delay) {
+  StopAsking(wanted);
+  wanted->refused.clear();
+  wanted->asked = 0;
+  due_.Set(wanted->mark.subject, turn_.now + delay);
+}
+
 void Pulls::Erase(const HostId& subject) {
   StopAsking(wanted_.Find(subject));
   wanted_.Erase(subject);
@@ -130,13 +137,19 @@ std::optional<Sequence> Pulls::OnNone(const Source& source, const None& none) {
     SendPull(none.subject, wanted);
     return std::nullopt;
   }
-  if (wanted->lost.is_set()) return wanted->lost;
+  if (wanted->lost.is_set()) {
+    if (wanted->age_limit != Wanted::AgeLimit::kUsed) return wanted->lost;
+    // A member that reads a pull late, for example after a pause, applies its age limit to newer
+    // events too. The delay lets the responses to further such pulls pass.
+    wanted->age_limit = Wanted::AgeLimit::kRemoved;
+    wanted->lost = Sequence();
+    RepeatRound(wanted, mailer_.HopTimeTo(source.sender));
+    AskNext();
+    return std::nullopt;
+  }
   const Duration patience = MayReturn(wanted->mark) ? kPatienceWithFailed : kPatience;
   if (turn_.now - wanted->began < patience && !wanted->mark.is_value) {
-    wanted->refused.clear();
-    wanted->asked = 0;
-    StopAsking(wanted);
-    due_.Set(none.subject, turn_.now + kPause);
+    RepeatRound(wanted, kPause);
     AskNext();
     return std::nullopt;
   }
@@ -185,14 +198,8 @@ const MemberView* Pulls::Choose(Wanted* wanted) {
 
 void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
   const MemberView* to = Choose(wanted);
-  if (to == nullptr) {
-    StopAsking(wanted);
-    // The members that had not refused are gone. Only a whole round of refusals decides.
-    wanted->refused.clear();
-    wanted->asked = 0;
-    due_.Set(subject, turn_.now + kPause);
-    return;
-  }
+  // The members that had not refused are gone. Only a whole round of refusals decides.
+  if (to == nullptr) return RepeatRound(wanted, kPause);
   if (!wanted->is_asking) ++asking_;
   wanted->is_asking = true;
   wanted->has_early_end = false;
@@ -207,8 +214,10 @@ void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
   // Once we have taken an event of the sender, we want all that follow. Some can seem older,
   // because ages grow on slow ways.
   const Mark* const mark = stores_.marks.Find(subject);
-  if (mark == nullptr || mark->sent_at < begins_) {
-    pull.since = std::max(begins_ - kSlack, pull.since);
+  if ((mark == nullptr || mark->sent_at < begins_) && begins_ - kSlack > pull.since &&
+      wanted->age_limit != Wanted::AgeLimit::kRemoved) {
+    pull.since = begins_ - kSlack;
+    wanted->age_limit = Wanted::AgeLimit::kUsed;
   }
   for (uint64_t i = 0; i < 32 && !pull.is_value; ++i) {
     const Sequence later = {pull.after.epoch, pull.after.number + 2 + i};

@@ -93,6 +93,8 @@ class Pulls {
     Duration burst_patience;  // zero: it is no burst
     bool has_asked_mate = false;
     bool has_early_end = false;  // of the run that was asked for
+    // Whether pulls exclude the events from before this member's first start.
+    enum class AgeLimit { kUnused, kUsed, kRemoved } age_limit = AgeLimit::kUnused;
 
     bool is_asking = false;
     HostId to;          // whom we ask
@@ -112,6 +114,8 @@ class Pulls {
   void SendPull(const HostId& subject, Wanted* wanted);
   static void SpeedUp(Wanted* wanted);
   void StopAsking(Wanted* wanted);
+  // Asks all members again after the delay.
+  void RepeatRound(Wanted* wanted, Duration delay);
   void Erase(const HostId& subject);
 
   Turn& turn_;
