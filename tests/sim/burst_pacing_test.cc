@@ -155,5 +155,15 @@ TEST_P(BurstPacingTest, ALongerRouteBetweenZonesDoesNotBlockPulls) {
   cluster_.network().SetFilter(nullptr);
 }
 
+TEST_P(BurstPacingTest, OtherMembersSupplyAZoneThatTheSenderCannotReach) {
+  Add(4);
+  for (int host = 0; host < 4; ++host) cluster_.PlaceInZone(host, host % 2);
+  cluster_.network().SetLinks(Duration::Millis(30));
+  Start();
+  cluster_.network().SetLinks(Duration::Millis(80));  // The delay looks like a queue.
+  cluster_.network().Partition({{0}, {1, 3}});
+  EXPECT_LE(Deliver(3, 30'000), 6'000);
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -195,6 +195,8 @@ bool Events::Admit(const Source& source, const Fragment& fragment) {
 
 void Events::OnHave(const Source& source, const Have& have) {
   const UserEventRef event = history_.Find(have.sender, have.sequence);
+  if (event && spreader_.IsCrossingZones(event))
+    return mailer_.Send(source.from, Answer{have.flight, false, {Answer::kBusy, 0}});
   Answer answer{have.flight, event != nullptr, {}};
   if (!event) answer.fragments = assembler_.Missing(have.sender, have.sequence);
   if (event && !only_values_) {

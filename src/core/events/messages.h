@@ -213,7 +213,8 @@ struct BundleHave : Have {
 // The answer to a Have, and to the last fragment of a flight.
 struct Answer {
   static constexpr uint8_t kKind = 3;
-  // As `fragments.next`: "stop, I am busy with other flights of large values".
+  // As `fragments.next`: "stop, I am busy with other flights of large values". From the event's
+  // sender: "my tree is still bringing it to another zone".
   static constexpr uint64_t kBusy = 0xffff;
   uint32_t flight = 0;
   bool has_it = false;

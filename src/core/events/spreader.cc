@@ -42,14 +42,28 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
   if (member == nullptr || !mailer_.CanRead(to, *event)) return;
-  // Other members leave such a pull to the sender, and one try fails if the route has got longer.
-  if (request == 0 && event->sender == turn_.identity.id && mailer_.IsFar(to))
-    std::erase(silent_, to);
   Begin({.event = event,
          .range = {to.hi, to.hi},
          .is_known = request != 0,
          .request = request,
          .to = member->id()});
+  const Flight& flight = *flights_.Find(last_flight_);
+  if (event->sender == turn_.identity.id || !IsEarlyFarPull(flight)) return;
+  // Only the sender knows whether its tree is still active. Nothing waits for its response.
+  const MemberView* const sender = view_.Find(event->sender);
+  if (sender == nullptr || !sender->is_up()) return;
+  mailer_.SendHave(sender->attributes().address, *event, Stamp(last_flight_, flight),
+                   {event->sender.hi, event->sender.hi});
+}
+
+bool Spreader::IsCrossingZones(const UserEventRef& event) const {
+  if (event->sender != turn_.identity.id) return false;
+  const auto crosses = [&](const Flight& each) {
+    const bool is_unanswered = !each.has_spoken && (each.is_known || each.tries > 1);
+    return each.event == event && !each.is_direct() && !is_unanswered && mailer_.IsFar(each.to);
+  };
+  return std::ranges::any_of(backlog_, crosses) ||
+         !flights_.All([&](uint32_t, const Flight& each) { return !crosses(each); });
 }
 
 bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
@@ -140,7 +154,10 @@ void Spreader::Send(uint32_t number, Flight* flight) {
 UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const uint32_t number = answer.flight / kTriesMax;
   Flight* flight = flights_.Find(number);
-  if (flight == nullptr || !flight->range.Has(source.sender)) return nullptr;
+  if (flight == nullptr) return nullptr;
+  if (source.sender == flight->event->sender)
+    flight->is_sender_busy = answer.fragments.next == Answer::kBusy;
+  if (!flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
   const uint32_t answered = TryOf(answer, *flight);
   const Queue queue = MeasureQueue(*flight, source.sender, answered);
@@ -203,29 +220,20 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
                     flight->burst);
 }
 
-bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
-  const UserEvent& event = *flight.event;
+bool Spreader::IsEarlyFarPull(const Flight& flight) const {
   const bool is_pulled = flight.is_direct() && flight.request == 0;
-  if (!is_pulled || only_values_ || flight.burst > kFirstBurst) return false;
-  if (turn_.now - event.sent_at >= History::kYoung) return false;
-  if (!roster_.has_zones() || !mailer_.IsFar(flight.to)) return false;
+  return is_pulled && !only_values_ && turn_.now - flight.event->sent_at < History::kYoung &&
+         roster_.has_zones() && mailer_.IsFar(flight.to);
+}
+
+bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
+  if (flight.burst > kFirstBurst || !IsEarlyFarPull(flight)) return false;
   const MemberView& to = *view_.Find(flight.to);
   const Duration usual =
       SmoothedRtt(to) != Duration() ? SmoothedRtt(to) : ShortestRtt(view_, ZoneKey(to));
   const Duration round_trip = turn_.now - (answered == flight.tries ? flight.sent : flight.began);
-  if (usual == Duration() || round_trip <= usual + kQueueMax) return false;
-  // The delay can have other causes, and only the sender knows whether the tree is still active.
-  // The requester asks it next.
-  if (event.sender != turn_.identity.id) {
-    const MemberView* const sender = view_.Find(event.sender);
-    return sender != nullptr && sender->state == wire::State::kAlive;
-  }
-  const Range place = {flight.to.hi, flight.to.hi, ZoneKey(to)};
-  const auto is_of_tree = [&](const Flight& each) {
-    return each.event == flight.event && !each.is_direct() && each.range.Covers(place);
-  };
-  return std::ranges::any_of(backlog_, is_of_tree) ||
-         !flights_.All([&](uint32_t, const Flight& each) { return !is_of_tree(each); });
+  return usual != Duration() && round_trip > usual + kQueueMax &&
+         (flight.is_sender_busy || IsCrossingZones(flight.event));
 }
 
 Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,

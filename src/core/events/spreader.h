@@ -86,6 +86,8 @@ class Spreader {
   // Whether a flight is already bringing the event to this member. After a timeout it counts only
   // if the link is congested, so that a pull can recover from loss.
   bool IsSending(const UserEventRef& event, const HostId& to) const;
+  // Whether this is an own event that the tree is still bringing to another zone, which responds.
+  bool IsCrossingZones(const UserEventRef& event) const;
   // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
@@ -107,6 +109,7 @@ class Spreader {
     HostId to = HostId();
     HostId first_to = HostId();           // only of a bulk flight
     bool has_spoken = false;              // `to` has answered that it lacks something
+    bool is_sender_busy = false;          // the event's sender has reported IsCrossingZones()
     uint64_t next_missing = 0;            // as it said last
     uint64_t received_end = 0;            // the index after the last fragment that it has reported
     uint8_t burst = kFirstBurst;          // fragments at a time
@@ -139,8 +142,10 @@ class Spreader {
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
-  // Whether this flight has just begun to serve a pull across a busy link between zones. The tree
-  // is probably still bringing the event, and a copy for each member would delay it.
+  // Whether this flight serves a pull from another zone, for an event that may still be in transit.
+  bool IsEarlyFarPull(const Flight& flight) const;
+  // Whether such a flight has just begun on a busy link, while the tree is still bringing the
+  // event. A copy for each member would delay the tree.
   bool CompetesWithTree(const Flight& flight, uint32_t answered) const;
   void End(uint32_t number);
   void AdaptWindow(const Flight& flight, Queue queue);
