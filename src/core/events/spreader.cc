@@ -134,10 +134,20 @@ void Spreader::Begin(Flight flight) {
   Send(last_flight_, &begun);
 }
 
+// A response after the end of its flight is ignored, so the hop time cannot adapt to a much more
+// distant member. Nothing replaces a pull or a receipt, so their last try uses the times of probes.
+Duration Spreader::TimeoutOf(const Flight& flight) const {
+  const Duration hop_time = mailer_.HopTimeTo(flight.to);
+  if (!flight.is_direct() || (flight.tries < kTriesMax && !IsSilent(flight.to))) return hop_time;
+  const MemberView* const to = view_.Find(flight.to);
+  if (to == nullptr || SmoothedRtt(*to) == Duration()) return hop_time;
+  return std::max(hop_time, SmoothedRtt(*to) + AckTimeout(*to, Duration(), Mailer::kPatienceMax));
+}
+
 void Spreader::Send(uint32_t number, Flight* flight) {
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
+  timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   const Address& address = to->attributes().address;

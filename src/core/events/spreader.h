@@ -158,6 +158,7 @@ class Spreader {
   // ranges.
   void SendBacklog(const HostId& member);
   bool IsAtLimit(const HostId& member) const;
+  Duration TimeoutOf(const Flight& flight) const;
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   bool IsFull(const HostId& member) const;
