@@ -56,11 +56,12 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
                    {event->sender.hi, event->sender.hi});
 }
 
-bool Spreader::IsCrossingZones(const UserEventRef& event) const {
+bool Spreader::IsCrossingZones(const UserEventRef& event, uint64_t zone) const {
   if (event->sender != turn_.identity.id) return false;
   const auto crosses = [&](const Flight& each) {
     const bool is_unanswered = !each.has_spoken && (each.is_known || each.tries > 1);
-    return each.event == event && !each.is_direct() && !is_unanswered && mailer_.IsFar(each.to);
+    return each.event == event && !each.is_direct() && !is_unanswered &&
+           (zone == 0 ? mailer_.IsFar(each.to) : each.range.zone == zone);
   };
   return std::ranges::any_of(backlog_, crosses) ||
          !flights_.All([&](uint32_t, const Flight& each) { return !crosses(each); });
@@ -243,7 +244,7 @@ bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
       SmoothedRtt(to) != Duration() ? SmoothedRtt(to) : ShortestRtt(view_, ZoneKey(to));
   const Duration round_trip = turn_.now - (answered == flight.tries ? flight.sent : flight.began);
   return usual != Duration() && round_trip > usual + kQueueMax &&
-         (flight.is_sender_busy || IsCrossingZones(flight.event));
+         (flight.is_sender_busy || IsCrossingZones(flight.event, ZoneKey(to)));
 }
 
 Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,

@@ -86,8 +86,9 @@ class Spreader {
   // Whether a flight is already bringing the event to this member. After a timeout it counts only
   // if the link is congested, so that a pull can recover from loss.
   bool IsSending(const UserEventRef& event, const HostId& to) const;
-  // Whether this is an own event that the tree is still bringing to another zone, which responds.
-  bool IsCrossingZones(const UserEventRef& event) const;
+  // Whether this is an own event that the tree is still bringing to a responsive member of that
+  // zone (0: of any other zone).
+  bool IsCrossingZones(const UserEventRef& event, uint64_t zone = 0) const;
   // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
