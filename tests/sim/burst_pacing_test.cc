@@ -173,18 +173,5 @@ TEST_P(BurstPacingTest, LongEventsReachAMemberWhoseRoundTripExceedsAllTriesOfAFl
   EXPECT_LE(Deliver(5, 30'000), 8'000);
 }
 
-TEST_P(BurstPacingTest, ADistantMemberThatJoinsLaterGetsLongEvents) {
-  Add(2);
-  Start();
-  Deliver(1, 100);
-  cluster_.RunFor(Duration::Seconds(2));
-  const int distant = cluster_.AddHost("distant");
-  cluster_.config(distant).seeds = {DefaultAddress(0)};
-  cluster_.network().SetHostDelay(distant, Duration::Millis(100), Duration::Millis(100));
-  cluster_.Start(distant);
-  cluster_.RunFor(Duration::Seconds(10));
-  EXPECT_LE(Deliver(5, 30'000), 8'000);
-}
-
 }  // namespace
 }  // namespace muster::sim

@@ -142,6 +142,21 @@ TEST_F(BurstsTest, ANewMemberGetsEventsThatItPulledWhileTheSenderWasPaused) {
   EXPECT_EQ(MissingAfter(Duration::Seconds(5)), "");
 }
 
+TEST_F(BurstsTest, ADistantMemberThatJoinsLaterGetsLongEvents) {
+  Add(2);
+  Start();
+  Burst(0, 1);  // The timeouts adapt to the near member.
+  cluster_.RunFor(Duration::Seconds(2));
+  const int distant = Add(1);
+  cluster_.config(distant).seeds = {DefaultAddress(0)};
+  cluster_.network().SetHostDelay(distant, Duration::Millis(100), Duration::Millis(100));
+  cluster_.Start(distant);
+  cluster_.RunFor(Duration::Seconds(10));
+  Burst(0, 5, 30'000);
+  EXPECT_TRUE(Ends(Duration::Seconds(10)));
+  EXPECT_EQ(audience_.seen(distant, 0).events, 5u);
+}
+
 TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToItsEventQuotaEvery10Seconds) {
   Add(6);
   Start();
