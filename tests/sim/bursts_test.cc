@@ -157,6 +157,25 @@ TEST_F(BurstsTest, ADistantMemberThatJoinsLaterGetsLongEvents) {
   EXPECT_EQ(audience_.seen(distant, 0).events, 5u);
 }
 
+TEST_F(BurstsTest, WaitingForReceiptsOfACrashedDistantMemberDelaysNoOtherEvent) {
+  Add(3);
+  Start();
+  Burst(0, 1);
+  cluster_.RunFor(Duration::Seconds(1));
+  cluster_.network().SetHostDelay(2, Duration::Millis(100), Duration::Millis(100));
+  cluster_.RunFor(Duration::Seconds(10));
+  cluster_.faults().Crash(2);
+  for (core::events::Draft& draft : audience_.Next(0, 5)) {
+    draft.receipts = 3;
+    ASSERT_TRUE(cluster_.events().Send(0, draft).status.ok());
+  }
+  for (int i = 0; i < 10; ++i) {
+    cluster_.RunFor(Duration::Millis(200));
+    Burst(0, 1);
+    EXPECT_EQ(MissingAfter(Duration::Millis(30)), "") << i;
+  }
+}
+
 TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToItsEventQuotaEvery10Seconds) {
   Add(6);
   Start();

@@ -135,20 +135,10 @@ void Spreader::Begin(Flight flight) {
   Send(last_flight_, &begun);
 }
 
-// A response after the end of its flight is ignored, so the hop time cannot adapt to a much more
-// distant member. Nothing replaces a pull or a receipt, so their last try uses the times of probes.
-Duration Spreader::TimeoutOf(const Flight& flight) const {
-  const Duration hop_time = mailer_.HopTimeTo(flight.to);
-  if (!flight.is_direct() || (flight.tries < kTriesMax && !IsSilent(flight.to))) return hop_time;
-  const MemberView* const to = view_.Find(flight.to);
-  if (to == nullptr || SmoothedRtt(*to) == Duration()) return hop_time;
-  return std::max(hop_time, SmoothedRtt(*to) + AckTimeout(*to, Duration(), Mailer::kPatienceMax));
-}
-
 void Spreader::Send(uint32_t number, Flight* flight) {
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
+  timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   const Address& address = to->attributes().address;
@@ -212,14 +202,20 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   if (CompetesWithTree(*flight, TryOf(answer, *flight))) return End(number);
   // What we have sent since may have changed that.
   if (TryOf(answer, *flight) != flight->tries) return;
+  if (flight->is_lingering()) {
+    // Requests for a receipt are repeated, so several flights would send the same fragments.
+    if (flight->request != 0) return End(number);
+    flight->load = 1;
+    ++load_;
+    if (!flight->has_spoken) flight->ResetTries(turn_.now);
+  }
   flight->to = source.sender;
   flight->has_spoken = true;
   const Window fragments = ChooseFragments(answer.fragments, flight);
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
     flight->burst = NextBurst(*flight, queue);
-    flight->began = turn_.now;
-    flight->earlier_tries += std::exchange(flight->tries, 0);
+    flight->ResetTries(turn_.now);
   } else if (flight->tries == kTriesMax) {
     return;  // it cannot use what we send; the timeout ends this
   }
@@ -332,8 +328,9 @@ bool Spreader::IsSilent(const HostId& member) const {
 }
 
 void Spreader::OnSilence(uint32_t number) {
-  window_ = std::max(window_ - kWindowStep, kWindowMin);
   Flight& flight = *flights_.Find(number);
+  if (flight.is_lingering()) return GiveUp(number);
+  window_ = std::max(window_ - kWindowStep, kWindowMin);
   if (flight.event->is_large()) flight.burst = std::max<uint8_t>(flight.burst / 2, 1);
   const bool is_wide = roster_.IsWide(flight.range);
   const bool is_open = is_wide && !flight.has_spoken;  // any member of the range may do
@@ -349,7 +346,16 @@ void Spreader::OnSilence(uint32_t number) {
     if (silent_.size() == kSilentMax) silent_.pop_front();
     silent_.push_back(flight.to);
   }
-  GiveUp(number);
+  const TimePoint until = flight.sent + LingerTime(flight);
+  if (until <= turn_.now) return GiveUp(number);
+  load_ -= std::exchange(flight.load, 0);
+  timeouts_.Set(number, until);
+}
+
+Duration Spreader::LingerTime(const Flight& flight) const {
+  const MemberView* const to = view_.Find(flight.to);
+  if (!flight.is_direct() || to == nullptr || SmoothedRtt(*to) == Duration()) return Duration();
+  return SmoothedRtt(*to) + AckTimeout(*to, Duration(), Mailer::kPatienceMax);
 }
 
 void Spreader::Run() {
@@ -358,8 +364,12 @@ void Spreader::Run() {
 }
 
 void Spreader::Check() const {
-  MUSTER_CHECK(flights_.size() == timeouts_.size() && flights_.size() <= load_ &&
-               load_ <= flights_.size() * kBundleLoad);
+  size_t load = 0;
+  MUSTER_CHECK(flights_.All([&](uint32_t, const Flight& flight) {
+    load += flight.load;
+    return flight.load <= kBundleLoad;
+  }));
+  MUSTER_CHECK(flights_.size() == timeouts_.size() && load == load_);
   for (const Flight& flight : backlog_) MUSTER_CHECK(IsAtLimit(flight.to));
   MUSTER_CHECK(unsent_ == nullptr || !backlog_.empty());
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <utility>
 
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
@@ -126,6 +127,11 @@ class Spreader {
     }
     bool is_direct() const { return range.first == range.last; }  // for a pull or a receipt
     bool is_bulk() const { return !first_to.is_zero(); }
+    bool is_lingering() const { return load == 0; }  // see LingerTime()
+    void ResetTries(TimePoint now) {
+      began = now;
+      earlier_tries += std::exchange(tries, 0);
+    }
   };
   // The open bulk flights to one member.
   struct Bulk {
@@ -159,9 +165,11 @@ class Spreader {
   // ranges.
   void SendBacklog(const HostId& member);
   bool IsAtLimit(const HostId& member) const;
-  Duration TimeoutOf(const Flight& flight) const;
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
+  // How long a flight for a pull or a receipt accepts a response to its last try. For a distant
+  // member, all tries can end before the first response, and the hop time would never adapt.
+  Duration LingerTime(const Flight& flight) const;
   bool IsFull(const HostId& member) const;
   // Whether the last response to an open burst was delayed by a queue.
   bool IsCongested(const HostId& member) const;
