@@ -78,8 +78,11 @@ class BurstsTest(RackTest):
         seen = follow(reader)
         reader.drop("udp length > 800")
         sender.succeeds(f"send note {'long':.<2000}")
-        said = sender.muster("send note short --key k --retain --wait all --timeout 1s")
-        assert said.startswith("4 ") and "not confirmed by: n2" in said, (said, seen())
+        response = sender.get("/v1/user-events", "POST", json.dumps({
+            "name": "note", "payload": "short", "key": "k", "retain": True,
+            "wait": "all", "timeout": "1s"}))
+        assert not response["enough"], (response, seen())
+        assert [each["name"] for each in response["missing"]] == ["n2"], response
         assert seen() == []
         reader.drop()
         # With the same key, it would replace "short" for a reader that has not read that yet.
