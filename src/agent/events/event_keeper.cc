@@ -387,6 +387,8 @@ void EventKeeper::Plan() {
   } else if (stream_.has_listener() || !backlog_.next().cursors.empty() ||
              !backlog_.next().ended_cursors.empty()) {
     delay_ms = std::max(last_write_ms_ + kPauseMs, now_ms) - now_ms;
+    // Each new event restarts this timer.
+    if (was_full_ && delay_ms > kBurstEndMs) return StartTimer(kBurstEndMs);
   }
   if (delay_ms == 0) return BeginWrite();
   // What came first decides when the batch begins.
@@ -408,6 +410,7 @@ void EventKeeper::OnTimer() {
 void EventKeeper::BeginWrite() {
   last_write_ms_ = timer_.now_ms();
   is_urgent_ = false;
+  was_full_ = HasBatches(1);
   if (last_write_ms_ >= next_sweep_ms_) {
     next_sweep_ms_ = last_write_ms_ + kSweepMs;
     cursors_.Sweep(&backlog_.next());

@@ -48,6 +48,8 @@ namespace muster::agent {
 class EventKeeper : public api::UserEvents {
  public:
   static constexpr uint64_t kPauseMs = 100;
+  // After a full batch, the pause ends early if no event arrives for this long.
+  static constexpr uint64_t kBurstEndMs = 20;
   static constexpr uint64_t kPauseWithoutReadersMs = 1000;
   // With the longest pause, this leaves the disk 500 ms of the 2 s that the manual promises.
   static constexpr uint64_t kSyncMs = 500;
@@ -167,6 +169,7 @@ class EventKeeper : public api::UserEvents {
   BatchWatch watch_;
   bool is_urgent_ = false;   // somebody waits for the next batch
   bool is_failing_ = false;  // the last batch was not written
+  bool was_full_ = false;    // the last batch reached kFullEvents or kFullBytes
   bool has_written_ = false;
   uint64_t last_write_ms_ = 0;
 

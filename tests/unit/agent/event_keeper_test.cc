@@ -300,6 +300,21 @@ TEST_F(EventKeeperTest, WithoutReadersEventsWaitForCompany) {
   EXPECT_TRUE(loop_.RunUntil([&] { return OnDisk() == (Strings{"peer:1", "peer:2"}); }));
 }
 
+TEST_F(EventKeeperTest, TheLastEventsOfABurstDoNotWaitForTheEntirePause) {
+  SendAndWait("creates the journal");
+  for (size_t i = 0; i < EventKeeper::kFullEvents; ++i) node_->Receive("x");
+  ASSERT_TRUE(member::Flush(loop_, writer_));
+  node_->Receive("last");
+  // Timers and jobs both run in order, so the speed of the machine does not matter.
+  Strings written;
+  runtime::Timer timer(loop_.get());
+  timer.Start(EventKeeper::kBurstEndMs + 1, [&] {
+    writer_.Run([this] { return OnDisk(); }, [&](Strings events) { written = std::move(events); });
+  });
+  ASSERT_TRUE(loop_.RunUntil([&] { return !written.empty(); }));
+  EXPECT_EQ(written.back(), "peer:last");
+}
+
 TEST_F(EventKeeperTest, ARestartWaitsUntilEverythingIsWritten) {
   keeper_->Listen(nullptr);
   for (const bool is_writing : {false, true}) {
