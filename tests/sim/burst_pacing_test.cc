@@ -173,5 +173,17 @@ TEST_P(BurstPacingTest, LongEventsReachAMemberWhoseRoundTripExceedsAllTriesOfAFl
   EXPECT_LE(Deliver(5, 30'000), 8'000);
 }
 
+TEST_P(BurstPacingTest, SeveralSuppliersDoNotSaturateASlowLinkToDistantMembers) {
+  Add(8);
+  Start();
+  // The timeouts of all members adapt to the local network.
+  for (int host = 0; host < 8; ++host) cluster_.bursts().Send(host, audience_.Next(host, 1));
+  cluster_.RunFor(Duration::Seconds(3));
+  for (int host = 0; host < 8; ++host) cluster_.network().SetZone(host, host / 4);
+  cluster_.network().SetLinks(Duration::Millis(75), {32'000, 64'000});
+  cluster_.RunFor(Duration::Seconds(30));
+  EXPECT_LE(DataCost(1, 60'000), 1.5);
+}
+
 }  // namespace
 }  // namespace muster::sim

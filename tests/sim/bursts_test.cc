@@ -176,6 +176,24 @@ TEST_F(BurstsTest, WaitingForReceiptsOfACrashedDistantMemberDelaysNoOtherEvent) 
   }
 }
 
+TEST_F(BurstsTest, ADistantMemberDoesNotDelayRetransmissionsToANearOne) {
+  Add(3);
+  Start();
+  Burst(0, 1);
+  cluster_.RunFor(Duration::Seconds(1));
+  cluster_.network().SetHostDelay(2, Duration::Millis(100), Duration::Millis(100));
+  cluster_.RunFor(Duration::Seconds(10));
+  Burst(0, 1, 30'000);
+  ASSERT_TRUE(Ends(Duration::Seconds(10)));
+  cluster_.network().Partition({{0}, {1}});
+  Burst(0, 1);
+  cluster_.RunFor(Duration::Millis(8));
+  ASSERT_EQ(audience_.seen(1, 0).events, 2u);
+  cluster_.network().HealAll();
+  cluster_.RunFor(Duration::Millis(20));
+  EXPECT_EQ(audience_.seen(1, 0).events, 3u);
+}
+
 TEST_F(BurstsTest, ALaggingMemberLimitsTheSenderToItsEventQuotaEvery10Seconds) {
   Add(6);
   Start();

@@ -72,7 +72,7 @@ bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
   if (std::ranges::any_of(backlog_, is_waiting)) return true;
   return !flights_.All([&](uint32_t, const Flight& flight) {
     return flight.event != event || flight.to != to || flight.request != 0 ||
-           (flight.tries > 1 && !IsCongested(to));
+           (flight.tries > 1 && !flight.is_distant() && !IsCongested(to));
   });
 }
 
@@ -138,7 +138,7 @@ void Spreader::Begin(Flight flight) {
 void Spreader::Send(uint32_t number, Flight* flight) {
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
+  timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   const Address& address = to->attributes().address;
@@ -163,12 +163,11 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const uint32_t answered = TryOf(answer, *flight);
   const Queue queue = MeasureQueue(*flight, source.sender, answered);
   AdaptWindow(*flight, queue);
-  if (answered == flight->tries) {
-    mailer_.AddRoundTripTo(source.sender, turn_.now - flight->sent);
-    flight->quickest = std::min(flight->quickest, turn_.now - flight->sent);
-  } else if (answered == 1) {
-    mailer_.AddRoundTripTo(source.sender, turn_.now - flight->began);
-  }
+  const bool is_latest = answered == flight->tries;
+  const Duration round_trip = turn_.now - (is_latest ? flight->sent : flight->began);
+  if (is_latest) flight->quickest = std::min(flight->quickest, round_trip);
+  if ((is_latest || answered == 1) && !flight->is_distant())
+    mailer_.AddRoundTripTo(source.sender, round_trip);
   const HostId first_to = flight->first_to;
   UserEventRef received = answer.has_it ? flight->event : nullptr;
   if (answer.has_it) {
@@ -200,15 +199,18 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
     return GiveUp(number);
   }
   if (CompetesWithTree(*flight, TryOf(answer, *flight))) return End(number);
-  // What we have sent since may have changed that.
-  if (TryOf(answer, *flight) != flight->tries) return;
-  if (flight->is_lingering()) {
+  const uint64_t received =
+      answer.fragments.next + static_cast<uint64_t>(std::popcount(answer.fragments.held));
+  if (flight->is_distant() && !flight->has_spoken) {
     // Requests for a receipt are repeated, so several flights would send the same fragments.
     if (flight->request != 0) return End(number);
-    flight->load = 1;
-    ++load_;
-    if (!flight->has_spoken) flight->ResetTries(turn_.now);
+    BeginDistantTransfer(answer.fragments, flight);
+  } else if (TryOf(answer, *flight) != flight->tries) {
+    return;  // what we have sent since may have changed that
+  } else if (flight->is_distant() && received > flight->received + uint64_t{2} * flight->burst) {
+    return End(number);  // another supplier is faster
   }
+  flight->received = received;
   flight->to = source.sender;
   flight->has_spoken = true;
   const Window fragments = ChooseFragments(answer.fragments, flight);
@@ -221,10 +223,18 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   }
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
+  timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   mailer_.SendEvent(source.from, flight->event,
                     {.flight = Stamp(number, *flight), .range = flight->range}, fragments,
                     flight->burst);
+}
+
+void Spreader::BeginDistantTransfer(const Window& missing, Flight* flight) const {
+  flight->quickest = std::min(flight->quickest, turn_.now - flight->began);
+  flight->next_missing = missing.next;
+  flight->ResetTries(turn_.now);
+  // By now, the requester has asked several members. At equal speeds, none of them would yield.
+  if (flight->event->sender != turn_.identity.id) flight->burst = 1;
 }
 
 bool Spreader::IsEarlyFarPull(const Flight& flight) const {
@@ -280,8 +290,10 @@ uint8_t Spreader::NextBurst(const Flight& flight, Queue queue) const {
     return flight.usual_burst();
   // A pulled event shares the link with any burst to that member, but is outside of its limits.
   if (flight.is_direct() && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;
-  const bool is_slow = turn_.now - flight.sent > flight.quickest + kQueueMax;
-  if (flight.event->is_large() && is_slow) return std::max<uint8_t>(flight.burst / 2, 1);
+  const Duration delay = turn_.now - flight.sent - flight.quickest;
+  if (flight.event->is_large() ? delay > kQueueMax
+                               : flight.is_distant() && delay > flight.quickest / 2)
+    return flight.half_burst();
   return std::min<uint8_t>(flight.burst * 2, Window::kSize);
 }
 
@@ -329,9 +341,10 @@ bool Spreader::IsSilent(const HostId& member) const {
 
 void Spreader::OnSilence(uint32_t number) {
   Flight& flight = *flights_.Find(number);
-  if (flight.is_lingering()) return GiveUp(number);
+  if (flight.event->is_large() || flight.is_distant()) flight.burst = flight.half_burst();
+  if (flight.is_distant())
+    return flight.has_spoken && flight.tries < kTriesMax ? Send(number, &flight) : GiveUp(number);
   window_ = std::max(window_ - kWindowStep, kWindowMin);
-  if (flight.event->is_large()) flight.burst = std::max<uint8_t>(flight.burst / 2, 1);
   const bool is_wide = roster_.IsWide(flight.range);
   const bool is_open = is_wide && !flight.has_spoken;  // any member of the range may do
   const uint8_t tries_max = is_open ? kMembersTried : IsSilent(flight.to) ? 1 : kTriesMax;
@@ -346,13 +359,18 @@ void Spreader::OnSilence(uint32_t number) {
     if (silent_.size() == kSilentMax) silent_.pop_front();
     silent_.push_back(flight.to);
   }
-  const TimePoint until = flight.sent + LingerTime(flight);
+  const TimePoint until = flight.sent + DistantTimeout(flight);
   if (until <= turn_.now) return GiveUp(number);
   load_ -= std::exchange(flight.load, 0);
   timeouts_.Set(number, until);
 }
 
-Duration Spreader::LingerTime(const Flight& flight) const {
+Duration Spreader::TimeoutOf(const Flight& flight) const {
+  const Duration hop_time = mailer_.HopTimeTo(flight.to);
+  return flight.is_distant() ? std::max(hop_time, DistantTimeout(flight)) : hop_time;
+}
+
+Duration Spreader::DistantTimeout(const Flight& flight) const {
   const MemberView* const to = view_.Find(flight.to);
   if (!flight.is_direct() || to == nullptr || SmoothedRtt(*to) == Duration()) return Duration();
   return SmoothedRtt(*to) + AckTimeout(*to, Duration(), Mailer::kPatienceMax);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -85,7 +86,7 @@ class Spreader {
   // Gives the event to one member, if it lacks it. `request`: of the receipt that this is for.
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
   // Whether a flight is already bringing the event to this member. After a timeout it counts only
-  // if the link is congested, so that a pull can recover from loss.
+  // if it is distant or the link is congested, so that a pull can recover from loss.
   bool IsSending(const UserEventRef& event, const HostId& to) const;
   // Whether this is an own event that the tree is still bringing to a responsive member of that
   // zone (0: of any other zone).
@@ -114,6 +115,7 @@ class Spreader {
     bool is_sender_busy = false;          // the event's sender has reported IsCrossingZones()
     uint64_t next_missing = 0;            // as it said last
     uint64_t received_end = 0;            // the index after the last fragment that it has reported
+    uint64_t received = 0;                // how many fragments it has reported
     uint8_t burst = kFirstBurst;          // fragments at a time
     uint32_t earlier_tries = 0;           // messages before the last progress
     uint8_t tries = 0;                    // messages without progress
@@ -125,9 +127,10 @@ class Spreader {
     uint8_t usual_burst() const {
       return event->bytes() <= kBundleBytesMax ? kBundleFragments : kFirstBurst;
     }
+    uint8_t half_burst() const { return std::max<uint8_t>(burst / 2, 1); }
     bool is_direct() const { return range.first == range.last; }  // for a pull or a receipt
     bool is_bulk() const { return !first_to.is_zero(); }
-    bool is_lingering() const { return load == 0; }  // see LingerTime()
+    bool is_distant() const { return load == 0; }  // see BURSTS.md
     void ResetTries(TimePoint now) {
       began = now;
       earlier_tries += std::exchange(tries, 0);
@@ -149,6 +152,7 @@ class Spreader {
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
+  void BeginDistantTransfer(const Window& missing, Flight* flight) const;
   // Whether this flight serves a pull from another zone, for an event that may still be in transit.
   bool IsEarlyFarPull(const Flight& flight) const;
   // Whether such a flight has just begun on a busy link, while the tree is still bringing the
@@ -167,9 +171,9 @@ class Spreader {
   bool IsAtLimit(const HostId& member) const;
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
-  // How long a flight for a pull or a receipt accepts a response to its last try. For a distant
-  // member, all tries can end before the first response, and the hop time would never adapt.
-  Duration LingerTime(const Flight& flight) const;
+  Duration TimeoutOf(const Flight& flight) const;
+  // The timeout according to the probes of the flight's member. Zero: the flight cannot be distant.
+  Duration DistantTimeout(const Flight& flight) const;
   bool IsFull(const HostId& member) const;
   // Whether the last response to an open burst was delayed by a queue.
   bool IsCongested(const HostId& member) const;
