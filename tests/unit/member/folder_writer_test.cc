@@ -7,6 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "src/base/time.h"
+#include "tests/testing/timing.h"
 #include "tests/unit/member/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -63,7 +65,9 @@ TEST_F(FolderWriterTest, AHungDiskBlocksNeitherTheThreadPoolNorShutdown) {
   EXPECT_EQ(open, 0);
 }
 
-TEST_F(FolderWriterTest, AFlushDoesNotMistakeALongComputationForAHungDisk) {
+// A job that gets less than 5 % of a core cannot be told from one that waits for the disk.
+TIMING_TEST_F(FolderWriterTest, AFlushDoesNotMistakeALongComputationForAHungDisk,
+              CpuStall(Duration::Millis(500))) {
   constexpr clock_t kWork = CLOCKS_PER_SEC * 3 / 2;  // longer than the timeout
   folder_.Run([] {
     for (const clock_t start = clock(); clock() - start < kWork;) continue;
