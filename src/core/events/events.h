@@ -9,6 +9,7 @@
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/core/common/ports.h"
+#include "src/core/events/assembler.h"
 #include "src/core/events/checks.h"
 #include "src/core/events/confirmations.h"
 #include "src/core/events/delivery.h"

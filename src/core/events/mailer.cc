@@ -1,9 +1,7 @@
 #include "src/core/events/mailer.h"
 
 #include <algorithm>
-#include <memory>
 #include <string_view>
-#include <utility>
 
 #include "src/core/events/bundles.h"
 #include "src/core/events/roster.h"
@@ -13,14 +11,6 @@
 
 namespace muster::core::events {
 namespace {
-
-UserEventRef ReadFragments(const Fragment& header, std::string_view content) {
-  if (!header.is_of_bundle) return ReadEvent(header, content);
-
-  return std::make_shared<UserEvent>(UserEvent{header.sender, header.sequence, header.previous,
-                                               header.sent_at, 1, "", "", "",
-                                               std::string(content)});
-}
 
 // Far answers take a steady time, so the estimate would leave no room for a queue.
 Duration HopTimeOf(const MemberView& times) {
@@ -61,22 +51,6 @@ class FrameWriter : public Writer {
 };
 
 }  // namespace
-
-UserEventRef ReadEvent(const Fragment& header, std::string_view content) {
-  UserEvent start;
-  start.sender = header.sender;
-  start.sequence = header.sequence;
-  start.previous = header.previous;
-  start.sent_at = header.sent_at;
-  auto event = std::make_shared<UserEvent>(start);
-  Reader reader(header.sent_at, content);
-  VisitContent(reader, *event);
-  if (!reader.is_sound()) {
-    *event = std::move(start);
-    event->unread = content;
-  }
-  return event;
-}
 
 uint64_t Mailer::FarZoneOf(const HostId& member) const {
   const MemberView* const other = view_.Find(member);
@@ -179,49 +153,6 @@ TimePoint Lanes::BusyUntil(const Mark& mark) const {
     if (mark.is_value || lane.flight.sender == mark.subject) until = std::max(until, lane.until);
   }
   return until;
-}
-
-UserEventRef Assembler::Add(const Fragment& fragment) {
-  if (Fragment::CountOf(fragment.size) == 1) return ReadFragments(fragment, fragment.bytes);
-  auto open = std::find_if(open_.begin(), open_.end(), [&fragment](const Open& event) {
-    return event.sender == fragment.sender && event.sequence == fragment.sequence;
-  });
-  if (open != open_.end() && open->content.size() != fragment.size) {
-    open_.erase(open);  // one of the two is not genuine
-    open = open_.end();
-  }
-  if (open == open_.end()) {
-    const auto is_large = [](const Open& event) { return event.content.size() > kContentBytesMax; };
-    if (fragment.is_of_large_value() &&
-        std::cmp_equal(std::ranges::count_if(open_, is_large), kLargeMax)) {
-      open_.erase(std::ranges::find_if(open_, is_large));
-    }
-    if (open_.size() == open_max_) open_.pop_front();
-    open_.push_back({fragment.sender, fragment.sequence, std::string(fragment.size, '\0'),
-                     std::vector<bool>(Fragment::CountOf(fragment.size))});
-    open = open_.end() - 1;
-  }
-  fragment.bytes.copy(open->content.data() + fragment.index * kFragmentBytes,
-                      fragment.bytes.size());
-  open->has[fragment.index] = true;
-  while (open->next < open->has.size() && open->has[open->next]) ++open->next;
-  if (open->next < open->has.size()) return nullptr;
-  const UserEventRef event = ReadFragments(fragment, open->content);
-  open_.erase(open);
-  return event;
-}
-
-Window Assembler::Missing(const HostId& sender, const Sequence& sequence) const {
-  Window missing;
-  for (const Open& open : open_) {
-    if (open.sender != sender || open.sequence != sequence) continue;
-    missing.next = open.next;
-    for (size_t i = 0; i < Window::kSize; ++i) {
-      const size_t index = missing.next + 1 + i;
-      if (index < open.has.size() && open.has[index]) missing.held |= uint32_t{1} << i;
-    }
-  }
-  return missing;
 }
 
 }  // namespace muster::core::events

@@ -3,10 +3,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <limits>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "src/base/address.h"
@@ -19,9 +17,6 @@
 #include "src/core/members/view.h"
 
 namespace muster::core::events {
-
-// The event with this header and content. It is not readable if the content is not valid here.
-UserEventRef ReadEvent(const Fragment& header, std::string_view content);
 
 // Sends messages to the events guests of other members, and events in fragments.
 class Mailer : public GuestMailer {
@@ -86,37 +81,6 @@ class Lanes {
     TimePoint until = TimePoint::FromMicros(std::numeric_limits<int64_t>::min());
   };
   std::array<Lane, 2> lanes_;
-};
-
-// Puts events together from their fragments. At most `open_max` are open, and kLargeMax of them are
-// large values: then the event that was begun first starts anew.
-class Assembler {
- public:
-  // An event can stay open for several round trips, and an evicted one is transmitted again. This
-  // is enough for 8 members that each have Spreader::kLongToOneMax events in transit to this one.
-  static constexpr size_t kOpenMax = 256;
-  // The fragments of a bundle are sent together, so it stays open only after a loss.
-  static constexpr size_t kOpenBundlesMax = 32;
-  static constexpr size_t kLargeMax = 4;
-
-  explicit Assembler(size_t open_max = kOpenMax) : open_max_(open_max) {}
-
-  // The whole event, if this was its last missing fragment; otherwise null. It is not readable if
-  // its content is not valid here. An event of one fragment is never stored.
-  UserEventRef Add(const Fragment& fragment);
-  // What is missing of an event. All of it, if no fragment has come yet.
-  Window Missing(const HostId& sender, const Sequence& sequence) const;
-
- private:
-  struct Open {
-    HostId sender;
-    Sequence sequence;
-    std::string content;
-    std::vector<bool> has;  // by fragment
-    size_t next = 0;        // the first fragment that is missing
-  };
-  size_t open_max_;
-  std::deque<Open> open_;  // oldest first
 };
 
 }  // namespace muster::core::events

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "src/base/check.h"
-#include "src/core/events/mailer.h"
+#include "src/core/events/assembler.h"
 #include "src/core/guests/fields.h"
 
 namespace muster::core::events {

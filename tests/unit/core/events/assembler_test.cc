@@ -1,3 +1,5 @@
+#include "src/core/events/assembler.h"
+
 #include <string>
 #include <vector>
 
