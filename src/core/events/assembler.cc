@@ -36,7 +36,7 @@ UserEventRef ReadEvent(const Fragment& header, std::string_view content) {
   return event;
 }
 
-UserEventRef Assembler::Add(const Fragment& fragment) {
+UserEventRef Assembler::Add(const Fragment& fragment, const Arrival& arrival) {
   if (Fragment::CountOf(fragment.size) == 1) return ReadFragments(fragment, fragment.bytes);
   auto open = std::find_if(open_.begin(), open_.end(), [&fragment](const Open& event) {
     return event.sender == fragment.sender && event.sequence == fragment.sequence;
@@ -58,6 +58,7 @@ UserEventRef Assembler::Add(const Fragment& fragment) {
   }
   fragment.bytes.copy(open->content.data() + fragment.index * kFragmentBytes,
                       fragment.bytes.size());
+  if (!open->has[fragment.index]) open->progress = arrival;
   open->has[fragment.index] = true;
   while (open->next < open->has.size() && open->has[open->next]) ++open->next;
   if (open->next < open->has.size()) return nullptr;
@@ -77,6 +78,13 @@ Window Assembler::Missing(const HostId& sender, const Sequence& sequence) const 
     }
   }
   return missing;
+}
+
+bool Assembler::IsOvertaken(const HostId& sender, const Sequence& sequence,
+                            const HostId& supplier) const {
+  return std::ranges::any_of(open_, [&](const Open& open) {
+    return open.sender == sender && open.sequence == sequence && open.progress.from != supplier;
+  });
 }
 
 }  // namespace muster::core::events

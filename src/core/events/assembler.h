@@ -15,6 +15,11 @@ namespace muster::core::events {
 // The event with this header and content. It is not readable if the content is not valid here.
 UserEventRef ReadEvent(const Fragment& header, std::string_view content);
 
+// How a fragment has reached this member.
+struct Arrival {
+  HostId from = HostId();
+};
+
 // Puts events together from their fragments. At most `open_max` are open, and kLargeMax of them are
 // large values: then the event that was begun first starts anew.
 class Assembler {
@@ -30,9 +35,11 @@ class Assembler {
 
   // The whole event, if this was its last missing fragment; otherwise null. It is not readable if
   // its content is not valid here. An event of one fragment is never stored.
-  UserEventRef Add(const Fragment& fragment);
+  UserEventRef Add(const Fragment& fragment, const Arrival& arrival = {});
   // What is missing of an event. All of it, if no fragment has come yet.
   Window Missing(const HostId& sender, const Sequence& sequence) const;
+  // Whether the last new fragment of an incomplete event came from another member than `supplier`.
+  bool IsOvertaken(const HostId& sender, const Sequence& sequence, const HostId& supplier) const;
 
  private:
   struct Open {
@@ -41,6 +48,7 @@ class Assembler {
     std::string content;
     std::vector<bool> has;  // by fragment
     size_t next = 0;        // the first fragment that is missing
+    Arrival progress = {};  // of the last new fragment
   };
   size_t open_max_;
   std::deque<Open> open_;  // oldest first

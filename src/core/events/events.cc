@@ -26,7 +26,7 @@ Range RangeOf(const auto& message, const Roster& roster) {
 // Receipts use flights for a single id, which "busy" ends without sending the event again.
 Answer AnswerOfHolder(const auto& message, const UserEvent& event, const Sequence& latest) {
   const bool is_waiting = latest < event.sequence && !event.Follows(latest);
-  if (is_waiting && message.range.first == message.range.last) {
+  if (is_waiting && message.range.is_direct()) {
     return {message.flight, false, {Answer::kBusy, 0}};
   }
   return {message.flight, true, {}};
@@ -158,10 +158,10 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   const HostId& sender = fragment.sender;
   const UserEventRef held = history_.Find(sender, fragment.sequence);
   if (!held && !Admit(source, fragment)) return;
-  const UserEventRef event = held ? held : assembler_.Add(fragment);
+  const UserEventRef event = held ? held : assembler_.Add(fragment, {source.sender});
   if (fragment.flight != 0 && (event || fragment.is_last)) {
     Answer answer{fragment.flight, event != nullptr, {}};
-    if (!event) answer.fragments = assembler_.Missing(sender, fragment.sequence);
+    if (!event) answer.fragments = MissingAfter(source, fragment);
     if (event && !only_values_) {
       answer = AnswerOfHolder(fragment, *event, delivery_.LatestOf(sender));
     }
@@ -181,6 +181,13 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   } else if (event && history_.BeginRange(sender, fragment.sequence, RangeOf(fragment, roster_))) {
     spreader_.Cover(event, RangeOf(fragment, roster_), held != nullptr);
   }
+}
+
+Window Events::MissingAfter(const Source& source, const Fragment& last) const {
+  // A pull that times out goes to another member, so several can be sending the same fragments.
+  if (last.range.is_direct() && assembler_.IsOvertaken(last.sender, last.sequence, source.sender))
+    return {Answer::kBusy, 0};
+  return assembler_.Missing(last.sender, last.sequence);
 }
 
 bool Events::Admit(const Source& source, const Fragment& fragment) {

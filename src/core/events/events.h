@@ -62,6 +62,8 @@ class Events : public Guest, public Port {
  private:
   bool Dispatch(const Source& source, std::string_view body);
   void OnFragment(const Source& source, const Fragment& fragment);
+  // What to request from a flight after its `last` fragment, if the event is still incomplete.
+  Window MissingAfter(const Source& source, const Fragment& last) const;
   // False: the fragment is of a large value that has no lane. Its sender is told so.
   bool Admit(const Source& source, const Fragment& fragment);
   void OnHave(const Source& source, const Have& have);

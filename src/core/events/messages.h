@@ -48,6 +48,7 @@ struct Range {
   constexpr bool Covers(const Range& other) const {
     return first <= other.first && other.last <= last && (zone == 0 || zone == other.zone);
   }
+  constexpr bool is_direct() const { return first == last; }  // for a pull or a receipt
   constexpr bool Has(const HostId& id) const { return first <= id.hi && id.hi <= last; }
   template <typename Fields>
   void Visit(Fields& f) {
@@ -213,8 +214,8 @@ struct BundleHave : Have {
 // The answer to a Have, and to the last fragment of a flight.
 struct Answer {
   static constexpr uint8_t kKind = 3;
-  // As `fragments.next`: "stop, I am busy with other flights of large values". From the event's
-  // sender: "my tree is still bringing it to another zone".
+  // As `fragments.next`: "stop, I am busy with other flights". From the event's sender: "my tree is
+  // still bringing it to another zone".
   static constexpr uint64_t kBusy = 0xffff;
   uint32_t flight = 0;
   bool has_it = false;

@@ -199,18 +199,13 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
     return GiveUp(number);
   }
   if (CompetesWithTree(*flight, TryOf(answer, *flight))) return End(number);
-  const uint64_t received =
-      answer.fragments.next + static_cast<uint64_t>(std::popcount(answer.fragments.held));
   if (flight->is_distant() && !flight->has_spoken) {
     // Requests for a receipt are repeated, so several flights would send the same fragments.
     if (flight->request != 0) return End(number);
     BeginDistantTransfer(answer.fragments, flight);
   } else if (TryOf(answer, *flight) != flight->tries) {
     return;  // what we have sent since may have changed that
-  } else if (flight->is_distant() && received > flight->received + uint64_t{2} * flight->burst) {
-    return End(number);  // another supplier is faster
   }
-  flight->received = received;
   flight->to = source.sender;
   flight->has_spoken = true;
   const Window fragments = ChooseFragments(answer.fragments, flight);
@@ -233,7 +228,7 @@ void Spreader::BeginDistantTransfer(const Window& missing, Flight* flight) const
   flight->quickest = std::min(flight->quickest, turn_.now - flight->began);
   flight->next_missing = missing.next;
   flight->ResetTries(turn_.now);
-  // By now, the requester has asked several members. At equal speeds, none of them would yield.
+  // By now, the requester has asked several members, and will stop all but one of them.
   if (flight->event->sender != turn_.identity.id) flight->burst = 1;
 }
 

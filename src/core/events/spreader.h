@@ -115,7 +115,6 @@ class Spreader {
     bool is_sender_busy = false;          // the event's sender has reported IsCrossingZones()
     uint64_t next_missing = 0;            // as it said last
     uint64_t received_end = 0;            // the index after the last fragment that it has reported
-    uint64_t received = 0;                // how many fragments it has reported
     uint8_t burst = kFirstBurst;          // fragments at a time
     uint32_t earlier_tries = 0;           // messages before the last progress
     uint8_t tries = 0;                    // messages without progress
@@ -128,7 +127,7 @@ class Spreader {
       return event->bytes() <= kBundleBytesMax ? kBundleFragments : kFirstBurst;
     }
     uint8_t half_burst() const { return std::max<uint8_t>(burst / 2, 1); }
-    bool is_direct() const { return range.first == range.last; }  // for a pull or a receipt
+    bool is_direct() const { return range.is_direct(); }
     bool is_bulk() const { return !first_to.is_zero(); }
     bool is_distant() const { return load == 0; }  // see BURSTS.md
     void ResetTries(TimePoint now) {

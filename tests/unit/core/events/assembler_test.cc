@@ -42,6 +42,22 @@ TEST(AssemblerTest, FragmentsMayComeInAnyOrderAndTwice) {
   EXPECT_TRUE(assembler.Missing(event.sender, event.sequence).Lacks(0)) << "nothing is kept";
 }
 
+TEST(AssemblerTest, OnlyANewFragmentOvertakesAnotherSupplier) {
+  const UserEvent event = MakeEvent(1, 1, 0, std::string(3 * kFragmentBytes, 'a'));
+  std::string content;
+  const std::vector<Fragment> fragments = Cut(event, &content);
+  Assembler assembler;
+  const auto is_overtaken_after = [&](size_t index, uint64_t supplier) {
+    EXPECT_EQ(assembler.Add(fragments[index], {.from = IdOf(supplier)}), nullptr);
+    return assembler.IsOvertaken(event.sender, event.sequence, IdOf(supplier));
+  };
+  EXPECT_FALSE(is_overtaken_after(0, 2));
+  EXPECT_TRUE(is_overtaken_after(0, 3));
+  EXPECT_FALSE(is_overtaken_after(0, 2)) << "its own retransmission";
+  EXPECT_FALSE(is_overtaken_after(1, 3));
+  EXPECT_TRUE(is_overtaken_after(1, 2));
+}
+
 TEST(AssemblerTest, TheEventThatWasBegunFirstMakesRoom) {
   Assembler assembler;
   std::vector<std::string> contents(Assembler::kOpenMax + 1);
