@@ -40,8 +40,7 @@ class LongPullsTest : public ::testing::TestWithParam<uint64_t> {
     double fragments = 0;
     cluster_.network().SetFilter([&](int, int to, Transports, std::string_view datagram) {
       wire::Packet packet;
-      if (to != kRemote ||
-          codec.DecodePacket(datagram, &packet) != wire::Reject::kNone ||
+      if (to != kRemote || codec.DecodePacket(datagram, &packet) != wire::Reject::kNone ||
           packet.type != wire::PacketType::kPart)
         return false;
       if (cluster_.now() < heals) return true;
@@ -65,7 +64,12 @@ INSTANTIATE_TEST_SUITE_P(Seeds, LongPullsTest, ::testing::Values(1, 2, 3));
 
 TEST_P(LongPullsTest, OnlyOneSupplierKeepsSending) {
   Start(125'000);
-  EXPECT_LE(PullCost(1, 20, 30'000), 1.75);
+  EXPECT_LE(PullCost(1, 20, 30'000), 1.4);
+}
+
+TEST_P(LongPullsTest, TheNextPullAllowsForTheTimeThatTheLastOneTook) {
+  Start(32'000);
+  EXPECT_LE(PullCost(1, 40, 5'000), 1.6);
 }
 
 }  // namespace

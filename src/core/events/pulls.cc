@@ -99,9 +99,13 @@ void Pulls::OnProgress(const HostId& subject, const Sequence& latest) {
     const bool has_early_end = std::exchange(wanted->has_early_end, false);
     // A long event is a whole answer, and is not marked as the end of a run.
     const UserEventRef first = stores_.history.After(subject, wanted->after);
-    if (wanted->is_asking && (has_early_end || (first != nullptr && Mailer::IsLong(*first)))) {
+    const bool is_long = first != nullptr && Mailer::IsLong(*first);
+    if (wanted->is_asking && (has_early_end || is_long)) {
+      const uint8_t waits = wanted->waits;
       StopAsking(wanted);
       SpeedUp(wanted);
+      // The next one probably takes as long. Each needless timeout would add a supplier.
+      if (is_long) wanted->waits = std::max<uint8_t>(waits / 4, 1);
       due_.Set(subject, turn_.now);
     }
     return Restart(wanted, wanted->to);
