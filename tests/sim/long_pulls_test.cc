@@ -72,5 +72,10 @@ TEST_P(LongPullsTest, TheNextPullAllowsForTheTimeThatTheLastOneTook) {
   EXPECT_LE(PullCost(1, 40, 5'000), 1.6);
 }
 
+TEST_P(LongPullsTest, ConcurrentPullsAskNoFurtherMembersWhileTheyProgress) {
+  Start(32'000);
+  EXPECT_LE(PullCost(7, 1, 60'000), 2);
+}
+
 }  // namespace
 }  // namespace muster::sim

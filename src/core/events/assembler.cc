@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "src/core/events/retained.h"
 #include "src/core/guests/fields.h"
 
 namespace muster::core::events {
@@ -52,7 +53,8 @@ UserEventRef Assembler::Add(const Fragment& fragment, const Arrival& arrival) {
       open_.erase(std::ranges::find_if(open_, is_large));
     }
     if (open_.size() == open_max_) open_.pop_front();
-    open_.push_back({fragment.sender, fragment.sequence, std::string(fragment.size, '\0'),
+    open_.push_back({fragment.sender, fragment.sequence, fragment.previous,
+                     std::string(fragment.size, '\0'),
                      std::vector<bool>(Fragment::CountOf(fragment.size))});
     open = open_.end() - 1;
   }
@@ -84,6 +86,19 @@ bool Assembler::IsOvertaken(const HostId& sender, const Sequence& sequence,
                             const HostId& supplier) const {
   return std::ranges::any_of(open_, [&](const Open& open) {
     return open.sender == sender && open.sequence == sequence && open.progress.from != supplier;
+  });
+}
+
+bool Assembler::IsArriving(const Pull& pull, TimePoint since) const {
+  return std::ranges::any_of(open_, [&](const Open& open) {
+    if (open.progress.at <= since) return false;
+    if (!pull.is_value)
+      return open.sender == pull.subject && open.previous <= pull.after &&
+             pull.after < open.sequence;
+    // The first fragment has the name and the key.
+    if (open.next == 0) return false;
+    const UserEventRef start = ReadEvent({.sender = open.sender}, open.content);
+    return start->is_retained() && Retained::SubjectOf(*start) == pull.subject;
   });
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "src/base/ids.h"
+#include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/core/events/messages.h"
 
@@ -18,6 +19,7 @@ UserEventRef ReadEvent(const Fragment& header, std::string_view content);
 // How a fragment has reached this member.
 struct Arrival {
   HostId from = HostId();
+  TimePoint at = TimePoint();
 };
 
 // Puts events together from their fragments. At most `open_max` are open, and kLargeMax of them are
@@ -40,11 +42,14 @@ class Assembler {
   Window Missing(const HostId& sender, const Sequence& sequence) const;
   // Whether the last new fragment of an incomplete event came from another member than `supplier`.
   bool IsOvertaken(const HostId& sender, const Sequence& sequence, const HostId& supplier) const;
+  // Whether a new fragment has arrived after `since`, for an event or value that the pull asks for.
+  bool IsArriving(const Pull& pull, TimePoint since) const;
 
  private:
   struct Open {
     HostId sender;
     Sequence sequence;
+    Sequence previous;
     std::string content;
     std::vector<bool> has;  // by fragment
     size_t next = 0;        // the first fragment that is missing

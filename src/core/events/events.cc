@@ -48,7 +48,7 @@ Answer AnswerOfHolder(const auto& message, const UserEvent& event, const Sequenc
       checks_(tools, &mailer_, &roster_, marks_, retained_, only_values_),
       confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_),
       mark_keeper_(tools, start, &marks_, &history_, &retained_, &checks_),
-      pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_},
+      pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_, assembler_},
              mark_keeper_.begins()),
       values_(tools, start, history_, &retained_, &mark_keeper_, &pulls_),
       branches_(tools, marks_, history_, outgoing_, &mark_keeper_, &stats_),
@@ -158,7 +158,7 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   const HostId& sender = fragment.sender;
   const UserEventRef held = history_.Find(sender, fragment.sequence);
   if (!held && !Admit(source, fragment)) return;
-  const UserEventRef event = held ? held : assembler_.Add(fragment, {source.sender});
+  const UserEventRef event = held ? held : assembler_.Add(fragment, {source.sender, turn_.now});
   if (fragment.flight != 0 && (event || fragment.is_last)) {
     Answer answer{fragment.flight, event != nullptr, {}};
     if (!event) answer.fragments = MissingAfter(source, fragment);

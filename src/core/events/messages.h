@@ -301,12 +301,12 @@ struct Ask {
 // "Send me what comes after `after`." The answer is a run of events, or a None.
 struct Pull {
   static constexpr uint8_t kKind = 6;
-  HostId subject;
+  HostId subject = HostId();
   bool is_value = false;
-  Sequence after;
+  Sequence after = Sequence();
   uint32_t held = 0;  // bit i: the asker has event after.number + 2 + i of the same epoch
   uint8_t run = 1;    // at most so many events
-  TimePoint since;    // the asker wants no older events
+  TimePoint since = TimePoint();  // the asker wants no older events
 
   template <typename Fields>
   void Visit(Fields& f) {

@@ -228,11 +228,23 @@ void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
     if (stores_.history.Find(subject, later) != nullptr) pull.held |= uint32_t{1} << i;
   }
   wanted->sent = turn_.now;
-  due_.Set(subject, turn_.now + std::min(mailer_.HopTimeTo(wanted->to) * wanted->waits, kPause));
+  due_.Set(subject, turn_.now + TimeoutOf(*wanted));
   // A gap needs the word of each member.
   if (!pull.is_value && wanted->waits > 1 && turn_.now - wanted->began > kTcpAfter)
     turn_.out.Insist(to->attributes().address);
   mailer_.Send(to->attributes().address, pull);
+}
+
+Duration Pulls::TimeoutOf(const Wanted& wanted) {
+  return std::min(mailer_.HopTimeTo(wanted.to) * wanted.waits, kPause);
+}
+
+bool Pulls::IsProgressingSlowly(const Wanted& wanted) {
+  // Until the timeout has reached its limit, a faster supplier may still be found.
+  if (asking_ == 1 || TimeoutOf(wanted) < kPause) return false;
+  const Pull pull = {
+      .subject = wanted.mark.subject, .is_value = wanted.mark.is_value, .after = wanted.after};
+  return stores_.assembler.IsArriving(pull, turn_.now - kPause);
 }
 
 void Pulls::AskNext() {
@@ -256,6 +268,10 @@ void Pulls::Run() {
     Wanted* wanted = wanted_.Find(subject);
     if (wanted->mark.is_value && turn_.now - wanted->began > kPatienceForValue) {
       Erase(subject);
+      continue;
+    }
+    if (wanted->is_asking && IsProgressingSlowly(*wanted)) {
+      due_.Set(subject, turn_.now + kPause);
       continue;
     }
     if (wanted->is_asking) {

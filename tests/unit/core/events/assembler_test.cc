@@ -5,6 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "src/core/events/mailer.h"
+#include "src/core/events/retained.h"
 #include "src/core/guests/fields.h"
 #include "tests/unit/core/events/sample_events.h"
 
@@ -56,6 +57,29 @@ TEST(AssemblerTest, OnlyANewFragmentOvertakesAnotherSupplier) {
   EXPECT_FALSE(is_overtaken_after(0, 2)) << "its own retransmission";
   EXPECT_FALSE(is_overtaken_after(1, 3));
   EXPECT_TRUE(is_overtaken_after(1, 2));
+}
+
+TEST(AssemblerTest, KnowsForWhichPullsFragmentsAreArriving) {
+  UserEvent event = MakeEvent(1, 5, 0, std::string(3 * kFragmentBytes, 'a'));
+  event.key = "config";
+  event.version = 1;
+  std::string content;
+  std::vector<Fragment> fragments = Cut(event, &content);
+  fragments[1].previous = {1, 4};
+  const Pull value = {.subject = Retained::SubjectOf(event), .is_value = true};
+  Assembler assembler;
+  EXPECT_EQ(assembler.Add(fragments[1], {.at = At(10)}), nullptr);
+  EXPECT_TRUE(assembler.IsArriving({.subject = event.sender, .after = {1, 4}}, At(0)));
+  EXPECT_FALSE(assembler.IsArriving({.subject = event.sender, .after = {1, 3}}, At(0)));
+  EXPECT_FALSE(assembler.IsArriving({.subject = IdOf(2), .after = {1, 4}}, At(0)));
+  EXPECT_FALSE(assembler.IsArriving(value, At(0))) << "its key is not known yet";
+
+  EXPECT_EQ(assembler.Add(fragments[0], {.at = At(20)}), nullptr);
+  EXPECT_TRUE(assembler.IsArriving(value, At(10)));
+  EXPECT_FALSE(assembler.IsArriving({.subject = IdOf(2), .is_value = true}, At(10)));
+
+  EXPECT_EQ(assembler.Add(fragments[0], {.at = At(30)}), nullptr);
+  EXPECT_FALSE(assembler.IsArriving(value, At(20))) << "a duplicate is no progress";
 }
 
 TEST(AssemblerTest, TheEventThatWasBegunFirstMakesRoom) {

@@ -48,7 +48,9 @@ class PullsTest : public ::testing::Test {
   Lanes lanes_;
   Mailer mailer_{&h_.turn, h_.view, 1};
   Roster roster_{&h_.turn, h_.view};
-  Pulls pulls_{&h_.turn, h_.view, &mailer_, &roster_, {marks_, history_, lanes_}, At(-1'000'000)};
+  Assembler assembler_;
+  Pulls pulls_{&h_.turn,      h_.view, &mailer_, &roster_, {marks_, history_, lanes_, assembler_},
+               At(-1'000'000)};
 };
 
 TEST_F(PullsTest, AsksTheHolderThenEachOtherMember) {
