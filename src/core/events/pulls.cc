@@ -12,6 +12,8 @@ namespace {
 
 // Without progress. Far members ignore pulls for a large event that is still on its way.
 constexpr Duration kTcpAfter = Duration::Seconds(10);
+// For this long, a pull keeps looking for a faster supplier, or one that replaces a lost flight.
+constexpr Duration kSearchTime = Duration::Seconds(2);
 // Ages are rounded, and grow by the time on the way.
 constexpr Duration kSlack = Duration::Seconds(1);
 
@@ -100,7 +102,7 @@ void Pulls::OnProgress(const HostId& subject, const Sequence& latest) {
     // A long event is a whole answer, and is not marked as the end of a run.
     const UserEventRef first = stores_.history.After(subject, wanted->after);
     const bool is_long = first != nullptr && Mailer::IsLong(*first);
-    if (wanted->is_asking && (has_early_end || is_long)) {
+    if (is_long ? has_pulled && due_.contains(subject) : wanted->is_asking && has_early_end) {
       const uint8_t waits = wanted->waits;
       StopAsking(wanted);
       SpeedUp(wanted);
@@ -240,8 +242,8 @@ Duration Pulls::TimeoutOf(const Wanted& wanted) {
 }
 
 bool Pulls::IsProgressingSlowly(const Wanted& wanted) {
-  // Until the timeout has reached its limit, a faster supplier may still be found.
-  if (asking_ == 1 || TimeoutOf(wanted) < kPause) return false;
+  if (wanted_.size() == 1 || TimeoutOf(wanted) < kPause || turn_.now - wanted.began < kSearchTime)
+    return false;
   const Pull pull = {
       .subject = wanted.mark.subject, .is_value = wanted.mark.is_value, .after = wanted.after};
   return stores_.assembler.IsArriving(pull, turn_.now - kPause);
@@ -270,7 +272,8 @@ void Pulls::Run() {
       Erase(subject);
       continue;
     }
-    if (wanted->is_asking && IsProgressingSlowly(*wanted)) {
+    if (IsProgressingSlowly(*wanted)) {
+      StopAsking(wanted);  // so that pulls for other subjects need not wait for this transfer
       due_.Set(subject, turn_.now + kPause);
       continue;
     }
