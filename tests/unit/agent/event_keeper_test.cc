@@ -302,6 +302,8 @@ TEST_F(EventKeeperTest, WithoutReadersEventsWaitForCompany) {
 
 TEST_F(EventKeeperTest, TheLastEventsOfABurstDoNotWaitForTheEntirePause) {
   SendAndWait("creates the journal");
+  // The burst queues behind this write, so it forms one batch even if the pause has ended.
+  keeper_->Send(Draft("starts a write", 0), [](const auto&) {});
   for (size_t i = 0; i < EventKeeper::kFullEvents; ++i) node_->Receive("x");
   ASSERT_TRUE(member::Flush(loop_, writer_));
   node_->Receive("last");

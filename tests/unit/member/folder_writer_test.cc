@@ -73,6 +73,7 @@ TIMING_TEST_F(FolderWriterTest, AFlushDoesNotMistakeALongComputationForAHungDisk
     for (const clock_t start = clock(); clock() - start < kWork;) continue;
   });
   EXPECT_TRUE(Flush(loop_, folder_, FolderWriter::kPatienceMs));
+  EXPECT_TRUE(Flush(loop_, folder_));  // After a stall, the job must end before the next attempt.
 }
 
 TEST_F(FolderWriterTest, AwaitTimesOutOnHungJobsWhichLaterFinishInOrder) {
