@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -72,9 +73,53 @@ TEST_P(LongPullsTest, TheNextPullAllowsForTheTimeThatTheLastOneTook) {
   EXPECT_LE(PullCost(1, 40, 5'000), 1.6);
 }
 
-TEST_P(LongPullsTest, ConcurrentPullsAskNoFurtherMembersWhileTheyProgress) {
+TEST_P(LongPullsTest, ConcurrentPullsKeepTheirSuppliers) {
   Start(32'000);
   EXPECT_LE(PullCost(7, 1, 60'000), 2);
+}
+
+class LongValuePullsTest : public ::testing::TestWithParam<uint64_t> {};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, LongValuePullsTest, ::testing::Values(1, 2, 3));
+
+TEST_P(LongValuePullsTest, ANewMemberFetchesManyWithFewDuplicates) {
+  constexpr int kRemote = 7;
+  constexpr size_t kValues = 24;
+  constexpr size_t kBytes = 60'000;
+  ClusterConfig config;
+  config.seed = GetParam();
+  Cluster cluster(config);
+  for (int host = 0; host < kRemote; ++host) cluster.AddHost("n" + std::to_string(host + 1));
+  cluster.StartTogether();
+  cluster.RunFor(Duration::Seconds(12));
+  for (size_t i = 0; i < kValues; ++i) {
+    core::events::Draft value;
+    value.name = "config";
+    value.key = std::to_string(i);
+    value.is_retained = true;
+    value.payload = std::string(kBytes, 'a');
+    ASSERT_TRUE(cluster.events().Send(static_cast<int>(i) % kRemote, value).status.ok());
+  }
+  cluster.RunFor(Duration::Seconds(12));
+
+  cluster.AddHost("remote");
+  cluster.config(kRemote).seeds = {DefaultAddress(0)};
+  cluster.network().SetZone(kRemote, 1);
+  cluster.network().SetLinks(Duration::Millis(20), {64'000, 32'000});
+  size_t bytes = 0;
+  cluster.network().SetFilter([&](int, int to, Transports, std::string_view datagram) {
+    if (to == kRemote) bytes += datagram.size();
+    return false;
+  });
+  std::set<std::string> keys;
+  cluster.events().SetListener([&](int host, const core::EventReport& report) {
+    if (host == kRemote && report.event && report.event->name == "config")
+      keys.insert(report.event->key);
+  });
+  cluster.Start(kRemote);
+  cluster.RunUntil([&] { return keys.size() == kValues; }, Duration::Seconds(60));
+  EXPECT_EQ(keys.size(), kValues);
+  EXPECT_LE(bytes, 3 * kValues * kBytes) << "including those that the full queue drops";
 }
 
 }  // namespace

@@ -5,11 +5,17 @@
 #include <memory>
 #include <utility>
 
-#include "src/core/events/retained.h"
 #include "src/core/guests/fields.h"
 
 namespace muster::core::events {
 namespace {
+
+// A transfer is slow if its fragments have been arriving for this long.
+constexpr Duration kSlowAfter = Duration::Millis(300);
+// Without a new fragment for this long, its supplier may have failed.
+constexpr Duration kStalledAfter = Duration::Seconds(1);
+// With fewer transfers, the bottleneck may be the supplier's link, and another supplier may help.
+constexpr int kConcurrentMin = 4;
 
 UserEventRef ReadFragments(const Fragment& header, std::string_view content) {
   if (!header.is_of_bundle) return ReadEvent(header, content);
@@ -53,7 +59,7 @@ UserEventRef Assembler::Add(const Fragment& fragment, const Arrival& arrival) {
       open_.erase(std::ranges::find_if(open_, is_large));
     }
     if (open_.size() == open_max_) open_.pop_front();
-    open_.push_back({fragment.sender, fragment.sequence, fragment.previous,
+    open_.push_back({fragment.sender, fragment.sequence, arrival.at,
                      std::string(fragment.size, '\0'),
                      std::vector<bool>(Fragment::CountOf(fragment.size))});
     open = open_.end() - 1;
@@ -89,17 +95,16 @@ bool Assembler::IsOvertaken(const HostId& sender, const Sequence& sequence,
   });
 }
 
-bool Assembler::IsArriving(const Pull& pull, TimePoint since) const {
-  return std::ranges::any_of(open_, [&](const Open& open) {
-    if (open.progress.at <= since) return false;
-    if (!pull.is_value)
-      return open.sender == pull.subject && open.previous <= pull.after &&
-             pull.after < open.sequence;
-    // The first fragment has the name and the key.
-    if (open.next == 0) return false;
-    const UserEventRef start = ReadEvent({.sender = open.sender}, open.content);
-    return start->is_retained() && Retained::SubjectOf(*start) == pull.subject;
-  });
+bool Assembler::HasSupplier(const Have& have, const Arrival& arrival) const {
+  const auto is_active = [&](const Open& open) {
+    return arrival.at - open.progress.at < kStalledAfter;
+  };
+  const auto is_supplied = [&](const Open& open) {
+    return open.sender == have.sender && open.sequence == have.sequence && is_active(open) &&
+           open.progress.from != arrival.from && open.progress.at - open.began >= kSlowAfter;
+  };
+  return have.range.is_direct() && std::ranges::any_of(open_, is_supplied) &&
+         std::ranges::count_if(open_, is_active) >= kConcurrentMin;
 }
 
 }  // namespace muster::core::events

@@ -42,14 +42,15 @@ class Assembler {
   Window Missing(const HostId& sender, const Sequence& sequence) const;
   // Whether the last new fragment of an incomplete event came from another member than `supplier`.
   bool IsOvertaken(const HostId& sender, const Sequence& sequence, const HostId& supplier) const;
-  // Whether a new fragment has arrived after `since`, for an event or value that the pull asks for.
-  bool IsArriving(const Pull& pull, TimePoint since) const;
+  // Whether the Have offers a pulled event that another member is already supplying, over a link
+  // that several slow transfers share. A second supplier would only add to the queue.
+  bool HasSupplier(const Have& have, const Arrival& arrival) const;
 
  private:
   struct Open {
     HostId sender;
     Sequence sequence;
-    Sequence previous;
+    TimePoint began;
     std::string content;
     std::vector<bool> has;  // by fragment
     size_t next = 0;        // the first fragment that is missing

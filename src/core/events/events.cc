@@ -48,7 +48,7 @@ Answer AnswerOfHolder(const auto& message, const UserEvent& event, const Sequenc
       checks_(tools, &mailer_, &roster_, marks_, retained_, only_values_),
       confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_),
       mark_keeper_(tools, start, &marks_, &history_, &retained_, &checks_),
-      pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_, assembler_},
+      pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_},
              mark_keeper_.begins()),
       values_(tools, start, history_, &retained_, &mark_keeper_, &pulls_),
       branches_(tools, marks_, history_, outgoing_, &mark_keeper_, &stats_),
@@ -202,8 +202,9 @@ bool Events::Admit(const Source& source, const Fragment& fragment) {
 
 void Events::OnHave(const Source& source, const Have& have) {
   const UserEventRef event = history_.Find(have.sender, have.sequence);
-  if (event && spreader_.IsCrossingZones(event))
-    return mailer_.Send(source.from, Answer{have.flight, false, {Answer::kBusy, 0}});
+  const bool is_busy = event ? spreader_.IsCrossingZones(event)
+                             : assembler_.HasSupplier(have, {source.sender, turn_.now});
+  if (is_busy) return mailer_.Send(source.from, Answer{have.flight, false, {Answer::kBusy, 0}});
   Answer answer{have.flight, event != nullptr, {}};
   if (!event) answer.fragments = assembler_.Missing(have.sender, have.sequence);
   if (event && !only_values_) {

@@ -12,8 +12,6 @@ namespace {
 
 // Without progress. Far members ignore pulls for a large event that is still on its way.
 constexpr Duration kTcpAfter = Duration::Seconds(10);
-// For this long, a pull keeps looking for a faster supplier, or one that replaces a lost flight.
-constexpr Duration kSearchTime = Duration::Seconds(2);
 // Ages are rounded, and grow by the time on the way.
 constexpr Duration kSlack = Duration::Seconds(1);
 
@@ -230,23 +228,11 @@ void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
     if (stores_.history.Find(subject, later) != nullptr) pull.held |= uint32_t{1} << i;
   }
   wanted->sent = turn_.now;
-  due_.Set(subject, turn_.now + TimeoutOf(*wanted));
+  due_.Set(subject, turn_.now + std::min(mailer_.HopTimeTo(wanted->to) * wanted->waits, kPause));
   // A gap needs the word of each member.
   if (!pull.is_value && wanted->waits > 1 && turn_.now - wanted->began > kTcpAfter)
     turn_.out.Insist(to->attributes().address);
   mailer_.Send(to->attributes().address, pull);
-}
-
-Duration Pulls::TimeoutOf(const Wanted& wanted) {
-  return std::min(mailer_.HopTimeTo(wanted.to) * wanted.waits, kPause);
-}
-
-bool Pulls::IsProgressingSlowly(const Wanted& wanted) {
-  if (wanted_.size() == 1 || TimeoutOf(wanted) < kPause || turn_.now - wanted.began < kSearchTime)
-    return false;
-  const Pull pull = {
-      .subject = wanted.mark.subject, .is_value = wanted.mark.is_value, .after = wanted.after};
-  return stores_.assembler.IsArriving(pull, turn_.now - kPause);
 }
 
 void Pulls::AskNext() {
@@ -270,11 +256,6 @@ void Pulls::Run() {
     Wanted* wanted = wanted_.Find(subject);
     if (wanted->mark.is_value && turn_.now - wanted->began > kPatienceForValue) {
       Erase(subject);
-      continue;
-    }
-    if (IsProgressingSlowly(*wanted)) {
-      StopAsking(wanted);  // so that pulls for other subjects need not wait for this transfer
-      due_.Set(subject, turn_.now + kPause);
       continue;
     }
     if (wanted->is_asking) {

@@ -14,7 +14,6 @@
 #include "src/core/common/ports.h"
 #include "src/core/common/token_bucket.h"
 #include "src/core/common/turn.h"
-#include "src/core/events/assembler.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/mark_table.h"
@@ -56,7 +55,6 @@ class Pulls {
     const MarkTable& marks;
     const History& history;
     const Lanes& lanes;
-    const Assembler& assembler;
   };
   // `begins`: this member is new, and wants no events that were sent before.
   Pulls(Turn* turn, const View& view, Mailer* mailer, Roster* roster, const Stores& stores,
@@ -114,9 +112,6 @@ class Pulls {
   const MemberView* Choose(Wanted* wanted);
   void AskNext();
   void SendPull(const HostId& subject, Wanted* wanted);
-  Duration TimeoutOf(const Wanted& wanted);
-  // Whether the pull has timed out only because it shares a slow link with other pulls.
-  bool IsProgressingSlowly(const Wanted& wanted);
   static void SpeedUp(Wanted* wanted);
   void StopAsking(Wanted* wanted);
   // Asks all members again after the delay.

@@ -5,7 +5,6 @@
 
 #include "gtest/gtest.h"
 #include "src/core/events/mailer.h"
-#include "src/core/events/retained.h"
 #include "src/core/guests/fields.h"
 #include "tests/unit/core/events/sample_events.h"
 
@@ -59,27 +58,56 @@ TEST(AssemblerTest, OnlyANewFragmentOvertakesAnotherSupplier) {
   EXPECT_TRUE(is_overtaken_after(1, 2));
 }
 
-TEST(AssemblerTest, KnowsForWhichPullsFragmentsAreArriving) {
-  UserEvent event = MakeEvent(1, 5, 0, std::string(3 * kFragmentBytes, 'a'));
-  event.key = "config";
-  event.version = 1;
-  std::string content;
-  std::vector<Fragment> fragments = Cut(event, &content);
-  fragments[1].previous = {1, 4};
-  const Pull value = {.subject = Retained::SubjectOf(event), .is_value = true};
-  Assembler assembler;
-  EXPECT_EQ(assembler.Add(fragments[1], {.at = At(10)}), nullptr);
-  EXPECT_TRUE(assembler.IsArriving({.subject = event.sender, .after = {1, 4}}, At(0)));
-  EXPECT_FALSE(assembler.IsArriving({.subject = event.sender, .after = {1, 3}}, At(0)));
-  EXPECT_FALSE(assembler.IsArriving({.subject = IdOf(2), .after = {1, 4}}, At(0)));
-  EXPECT_FALSE(assembler.IsArriving(value, At(0))) << "its key is not known yet";
+class SupplierOfTransferTest : public ::testing::Test {
+ protected:
+  // Member 2 supplies a fragment of each of the first `events` events of sender 1.
+  void Receive(uint64_t events, uint16_t index, int64_t millis) {
+    const std::string bytes(kFragmentBytes, 'a');
+    for (uint64_t number = 1; number <= events; ++number) {
+      Fragment fragment;
+      fragment.sender = IdOf(1);
+      fragment.sequence = {1, number};
+      fragment.size = kContentBytesMax;
+      fragment.index = index;
+      fragment.bytes = bytes;
+      EXPECT_EQ(assembler_.Add(fragment, {IdOf(2), At(millis)}), nullptr);
+    }
+  }
+  bool Refuses(uint64_t supplier, int64_t millis, uint64_t number = 1, Range range = {7, 7}) {
+    return assembler_.HasSupplier({IdOf(1), {1, number}, 8, range, false},
+                                  {IdOf(supplier), At(millis)});
+  }
 
-  EXPECT_EQ(assembler.Add(fragments[0], {.at = At(20)}), nullptr);
-  EXPECT_TRUE(assembler.IsArriving(value, At(10)));
-  EXPECT_FALSE(assembler.IsArriving({.subject = IdOf(2), .is_value = true}, At(10)));
+  Assembler assembler_;
+};
 
-  EXPECT_EQ(assembler.Add(fragments[0], {.at = At(30)}), nullptr);
-  EXPECT_FALSE(assembler.IsArriving(value, At(20))) << "a duplicate is no progress";
+TEST_F(SupplierOfTransferTest, ASlowTransferRefusesOnlyOtherSuppliersOfItsEvent) {
+  Receive(4, 0, 0);
+  Receive(4, 1, 300);
+  EXPECT_TRUE(Refuses(3, 400));
+  EXPECT_FALSE(Refuses(2, 400));
+  EXPECT_FALSE(Refuses(3, 400, 5));
+  EXPECT_FALSE(Refuses(3, 400, 1, {0, 7})) << "the tree must still cover its range";
+}
+
+TEST_F(SupplierOfTransferTest, AQuickTransferThatHasStoppedRefusesNobody) {
+  Receive(4, 0, 0);
+  Receive(4, 1, 299);
+  EXPECT_FALSE(Refuses(3, 400));
+}
+
+TEST_F(SupplierOfTransferTest, FewTransfersAcceptAFasterSupplier) {
+  Receive(4, 0, 0);
+  Receive(3, 1, 1'000);
+  EXPECT_FALSE(Refuses(3, 1'100));
+}
+
+TEST_F(SupplierOfTransferTest, ASupplierIsReplacedAfterASecondWithoutANewFragment) {
+  Receive(4, 0, 0);
+  Receive(4, 1, 300);
+  Receive(4, 1, 1'200);
+  EXPECT_TRUE(Refuses(3, 1'299));
+  EXPECT_FALSE(Refuses(3, 1'300));
 }
 
 TEST(AssemblerTest, TheEventThatWasBegunFirstMakesRoom) {

@@ -41,45 +41,14 @@ class PullsTest : public ::testing::Test {
     for (int i = 0; i < 4; ++i, asked = Packets()) lost = Refuse(asked);
     return lost;
   }
-  // Makes Pulls::kAtOnce pulls open, each for event 2 of a sender.
-  void WantFromManySenders() {
-    for (uint64_t sender = 10; sender < 9 + Pulls::kAtOnce; ++sender) {
-      marks_.Set({IdOf(sender), false, {1, 1}, At(0)});
-      pulls_.Want({IdOf(sender), false, {1, 2}, At(0)}, IdOf(3));
-    }
-  }
-  // Lets a fragment of each of those events arrive every 100 ms. Returns the pulls that were sent.
-  size_t ReceiveSlowly(Duration span) {
-    const std::string bytes(kFragmentBytes, 'a');
-    size_t pulls = 0;
-    for (const TimePoint end = h_.turn.now + span; h_.turn.now < end; ++next_fragment_) {
-      h_.Pass(Duration::Millis(100));
-      for (uint64_t sender = 9; sender < 9 + Pulls::kAtOnce; ++sender) {
-        assembler_.Add({.sender = IdOf(sender),
-                        .sequence = {1, 2},
-                        .previous = {1, 1},
-                        .size = kContentBytesMax,
-                        .index = next_fragment_,
-                        .bytes = bytes},
-                       {IdOf(3), h_.turn.now});
-      }
-      h_.effects.Clear();
-      pulls_.Run();
-      pulls += h_.Packets().size();
-    }
-    return pulls;
-  }
 
-  uint16_t next_fragment_ = 0;
   PartHarness h_;
   MarkTable marks_;
   History history_{64, size_t{1} << 20};
   Lanes lanes_;
   Mailer mailer_{&h_.turn, h_.view, 1};
   Roster roster_{&h_.turn, h_.view};
-  Assembler assembler_;
-  Pulls pulls_{&h_.turn,      h_.view, &mailer_, &roster_, {marks_, history_, lanes_, assembler_},
-               At(-1'000'000)};
+  Pulls pulls_{&h_.turn, h_.view, &mailer_, &roster_, {marks_, history_, lanes_}, At(-1'000'000)};
 };
 
 TEST_F(PullsTest, AsksTheHolderThenEachOtherMember) {
@@ -92,21 +61,6 @@ TEST_F(PullsTest, AsksTheHolderThenEachOtherMember) {
     others.insert(asked);
   }
   EXPECT_EQ(others, (std::set<uint64_t>{1, 2, 4}));
-}
-
-TEST_F(PullsTest, SlowTransfersDoNotDelayThePullForAnotherSender) {
-  WantFromManySenders();
-  ReceiveSlowly(Duration::Seconds(4));
-  EXPECT_EQ(ReceiveSlowly(Duration::Seconds(2)), 0u);
-  pulls_.Want({IdOf(30), false, {1, 1}, At(0)}, IdOf(2));
-  EXPECT_EQ(ReceiveSlowly(Duration::Millis(100)), 1u);
-}
-
-TEST_F(PullsTest, SlowTransfersAskFurtherMembersInTheirFirstTwoSeconds) {
-  WantFromManySenders();
-  mailer_.AddRoundTrip(Mailer::kPatienceMax);  // The second timeout is then the longest.
-  ReceiveSlowly(Duration::Millis(1'400));
-  EXPECT_EQ(ReceiveSlowly(Duration::Millis(500)), Pulls::kAtOnce);
 }
 
 TEST_F(PullsTest, AnEventThatMembersHadAndDroppedIsLostWhenAllSaySo) {
