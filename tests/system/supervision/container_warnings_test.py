@@ -15,6 +15,7 @@ signal.signal(signal.SIGQUIT, lambda *_: os._exit(0))
 signal.signal(signal.SIGHUP, lambda *_: os.write(1, b"reloaded"))
 signal.signal(signal.SIGUSR2, lambda *_: os.kill(os.getpid(), signal.SIGKILL))
 server = socket.create_server(("", 8080))
+os.write(1, b"listening\\n")
 while True:
     time.sleep(0.1)
 """
@@ -31,6 +32,8 @@ class ContainerWarningsTest(RackTest):
         start = len(self.host.log())
         runner = run(self.host, f"--drain 10ms {flags}", PYTHON, "-c", server)
         web_is_up(self.host)
+        # A check that ignores the port can pass before the server has its signal handlers.
+        until(lambda: "listening\n" in self.host.log()[start:])
         meanwhile(runner)
         runner.send_signal(stop)
         runner.wait(DEADLINE)
