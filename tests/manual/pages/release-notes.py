@@ -17,4 +17,6 @@ def the_secrets_are_gone_and_the_values_are_back(page):
         host.expect("muster retained", "kept")
         host.run("muster send later --wait all --timeout 1m")
     for host in page.hosts:
-        host.run("grep -r typed-by-the-user /var/lib/muster; test $? = 1")
+        # The agent can rename a temporary file while grep runs.
+        host.run('test -z "$(grep -r typed-by-the-user /var/lib/muster 2>&1'
+                 ' | grep -v "[.]new: No such file")"')
