@@ -198,7 +198,8 @@ class Agent::Run : public model::ServiceDirectory {
     }
     hub_.Publish(started);
     const bool has_rebooted = saved->saved_us <= UnixMicrosOf(booted);
-    own_.Start(SettingsOf(config), *saved, is_restart || !(saved->has_stopped || has_rebooted));
+    own_.Start(SettingsOf(config), *saved,
+               is_restart || member::HaveApplicationsSurvived(*saved, has_rebooted));
     Publish();
   }
   // A killed agent leaves the files as it wrote them at its last change.
@@ -206,7 +207,8 @@ class Agent::Run : public model::ServiceDirectory {
     Flush();
     if (how != Stop::kKilled) {
       if (member::SavedServices last = own_.saved(); !last.services.empty()) {
-        last.has_stopped = how == Stop::kGraceful;
+        const bool is_away = members_[static_cast<size_t>(self_)].state == MemberState::kAway;
+        last.has_stopped = how == Stop::kGraceful && !is_away;
         saved_ = std::move(last);
       }
       hub_.Publish(api::SelfEvent{

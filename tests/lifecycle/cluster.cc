@@ -50,7 +50,8 @@ void Cluster::StopAgent(int host, Stop how) {
   agent(host).TakeEvents();  // those of its shutdown must not be compared with its next run
   truth_.AgentStopped(host, how);
   last_stops_[index] = how;
-  if (how == Stop::kGraceful) has_lost_applications_[index] = true;
+  const bool is_reset = how == Stop::kKilled && member(host).state == MemberState::kAway;
+  if (how == Stop::kGraceful || is_reset) has_lost_applications_[index] = true;
 }
 
 void Cluster::SetMember(int host, MemberState state) {

@@ -173,6 +173,11 @@ void AddServersOf(const std::string& path, std::vector<model::KeptServer>* serve
 
 }  // namespace
 
+bool HaveApplicationsSurvived(const SavedServices& saved, bool has_rebooted) {
+  const bool was_away = saved.lifecycles && saved.lifecycles->was_away;
+  return !has_rebooted && !saved.has_stopped && !was_away;
+}
+
 [[gnu::cold]] absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
   MUSTER_ASSIGN_OR_RETURN(SavedServices all, ReadServicesOf(folder + kServicesName));
   MUSTER_ASSIGN_OR_RETURN(SavedServices extended, ReadServicesOf(folder + kExtendedName));

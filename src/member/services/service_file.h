@@ -63,6 +63,11 @@ struct SavedServices {
   MUSTER_JSON_FIELDS(saved_us, has_stopped, services, lifecycles)
 };
 
+// Whether a new agent process can assume that the applications have kept running since `saved` was
+// written. That is so only after a crash of the agent. During planned downtime, any application may
+// have been stopped, and the reboot of a container does not set `has_rebooted`.
+bool HaveApplicationsSurvived(const SavedServices& saved, bool has_rebooted);
+
 uint16_t WeightOf(const model::IfSet<int64_t>& saved);
 
 // Without a file, the result is empty. Skips unknown fields.

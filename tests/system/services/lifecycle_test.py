@@ -15,6 +15,7 @@ from tests.harness.machine import write
 from tests.harness.rack import DEADLINE
 from tests.harness.rack import RackTest
 from tests.harness.rack import meet
+from tests.harness.rack import read
 from tests.harness.rack import until
 
 SEED = int(os.environ.get("TEST_SEED", 1))
@@ -296,3 +297,30 @@ class LifecycleTest(RackTest):
         for host in self.rack.start(1):
             until(lambda: rows(host), {app.name: UP for app in apps})
             assert (failures(host), problems(host)) == ([], set())
+
+    def expect_no_false_up_after_downtime(self, stop_agent):
+        """The kernel keeps running, as in the reboot of a container."""
+        ways = [way for way in WAYS if way != "api-status"]
+        apps = [self.add_app(way, way, 9000 + number) for number, way in enumerate(ways)]
+        for app in apps:
+            app.start()
+        until(lambda: rows(self.other), {app.name: UP for app in apps})
+        self.own.succeeds("away --for 1h")
+        until(lambda: set(rows(self.other).values()), {Row("down", "stopped")})
+        until(lambda: bool(re.search(r'"was_away": ?true', read(f"{self.own.data}/extended.json"))))
+        stop_agent()
+        for app in apps:
+            app.crash()
+        self.own.start()
+        expected = {way: Row("down", "starting", True) for way in UNHELD_CHECKED}
+        for host in self.rack.hosts:
+            until(lambda: expected.items() <= rows(host).items())
+            history = host.says("history -o jsonl", 0, "self.started")
+            since_downtime = re.split(r'"(?:member\.away|self\.started)"', history)[-1]
+            assert '"service.up"' not in since_downtime
+
+    def test_an_application_that_stops_after_the_agent_during_downtime_is_never_up(self):
+        self.expect_no_false_up_after_downtime(self.own.stop)
+
+    def test_no_instance_is_up_after_a_reset_during_downtime(self):
+        self.expect_no_false_up_after_downtime(self.own.kill)
