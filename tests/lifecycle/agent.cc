@@ -198,8 +198,8 @@ class Agent::Run : public model::ServiceDirectory {
     }
     hub_.Publish(started);
     const bool has_rebooted = saved->saved_us <= UnixMicrosOf(booted);
-    own_.Start(SettingsOf(config), *saved,
-               is_restart || member::HaveApplicationsSurvived(*saved, has_rebooted));
+    if (!is_restart) member::ClearStatusesAfterDowntime(&*saved);
+    own_.Start(SettingsOf(config), *saved, is_restart || !(saved->has_stopped || has_rebooted));
     Publish();
   }
   // A killed agent leaves the files as it wrote them at its last change.

@@ -45,13 +45,12 @@ void Cluster::StopAgent(int host, Stop how) {
   const auto index = static_cast<size_t>(host);
   if (how == Stop::kGraceful && member(host).state == MemberState::kAlive) {
     SetMember(host, MemberState::kLeft);
+    has_lost_applications_[index] = true;
   }
   agent(host).Terminate(how);
   agent(host).TakeEvents();  // those of its shutdown must not be compared with its next run
   truth_.AgentStopped(host, how);
   last_stops_[index] = how;
-  const bool is_reset = how == Stop::kKilled && member(host).state == MemberState::kAway;
-  if (how == Stop::kGraceful || is_reset) has_lost_applications_[index] = true;
 }
 
 void Cluster::SetMember(int host, MemberState state) {

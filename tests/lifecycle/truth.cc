@@ -184,7 +184,7 @@ void Truth::NotReconnected(const InstanceId& id) {
   instance.has_ended = true;
   instance.is_slow_start = false;
   GoDown(&instance, is_planned ? State::kStopped : State::kBroken,
-         instance.is_down() ? instance.reason : kNotReconnected);
+         instance.is_down() && instance.reason != kNotChecked ? instance.reason : kNotReconnected);
 }
 
 // ---- What operators do ----
@@ -260,6 +260,7 @@ void Truth::AgentStopped(int host, Stop how) {
   Host& member = HostOf(host);
   member.is_running = false;
   member.was_away = member.state == MemberState::kAway;
+  member.last_stop = how;
   member.retired.clear();
   if (how == Stop::kKilled) recent_.has_host_fault = true;
 }
@@ -280,7 +281,10 @@ void Truth::AgentStarted(int host, bool have_applications_survived) {
       instances_.erase(id);
       continue;
     }
-    if (instance.has_check && !have_applications_survived) {
+    const bool needs_confirmation = member.was_away && member.last_stop != Stop::kInPlace &&
+                                    instance.state == State::kHealthy &&
+                                    (instance.has_check || IsHeld(instance.setup.way));
+    if (needs_confirmation || (instance.has_check && !have_applications_survived)) {
       GoDown(&instance, State::kStarting, kNotChecked);
     }
     const bool begins =

@@ -146,6 +146,7 @@ class Truth {
     TimePoint started;  // its agent
     bool is_running = false;
     bool was_away = false;  // when its agent started
+    Stop last_stop = Stop::kGraceful;
     std::map<std::string, Retirement> retired;
   };
 

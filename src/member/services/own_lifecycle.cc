@@ -40,7 +40,8 @@ void OwnServices::SetAway(bool is_away) {
 }
 
 void OwnServices::BeginLife(Own* own) const {
-  own->life.Begin(host_->Now() + own->order.start_period, !own->order.check.empty());
+  own->life.Begin(host_->Now() + own->order.start_period,
+                  own->awaits_report() || !own->order.check.empty());
 }
 
 Lifecycle OwnServices::LifeOfNew(const Key& key) {

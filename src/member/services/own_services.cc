@@ -118,6 +118,11 @@ std::optional<OwnServices::Order> OwnServices::FindOrder(const model::ServiceKey
   Order order = found->second.order;
   order.is_held = found->second.owner == Owner::kProgram;
   order.awaits_check = found->second.drain_until_checked.has_value();
+  // A holder that reconnects without a status keeps the one that it last reported.
+  if (found->second.awaits_report()) {
+    order.status = ServiceStatus::kUp;
+    order.reason.clear();
+  }
   if (found->second.owner == Owner::kConfig) {
     order.check.clear();  // it can hold a password
     order.check_options = {};
@@ -195,6 +200,7 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
       (own.order.tags != order.tags || own.order.weight != order.weight)) {
     LogReplaced(TextOf(order));
   }
+  const bool returns_from_downtime = own.is_awaited && was_away_;
   const bool has_new_check = TakeOrder(&own, order) || own.is_awaited;
   if (holder != 0) {
     own.owner = Owner::kProgram;
@@ -217,7 +223,7 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   } else if (is_new) {
     SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
-  Changed(is_new || own.owner == Owner::kApi);
+  Changed(is_new || returns_from_downtime || own.owner == Owner::kApi);
   return absl::OkStatus();
 }
 
@@ -281,6 +287,7 @@ void OwnServices::Release(const model::ServiceKey& key, Holder holder) {
 
 void OwnServices::EndProgram(Own* own) {
   own->holder = 0;
+  const bool was_down = own->order.status == ServiceStatus::kDown && !own->awaits_report();
   const bool was_awaited = std::exchange(own->is_awaited, false);
   EndCheck(own);
   // While the agent was not running, a holder could not announce its stop.
@@ -290,7 +297,7 @@ void OwnServices::EndProgram(Own* own) {
   own->life.End(host_->Now(), announces_stop,
                 has_stopped_while_away ? Lifecycle::Downtime::kAway : DowntimeOf(own->order.key()));
   // It may have said why it ends.
-  if (own->order.status == ServiceStatus::kDown) return;
+  if (was_down) return;
   SetStatus(own, ServiceStatus::kDown, was_awaited ? kNotReconnected : kDisconnected);
   LogStatus(own);
 }

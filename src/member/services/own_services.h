@@ -27,6 +27,7 @@
 #include "src/member/services/service_set.h"
 #include "src/member/services/service_settings.h"
 #include "src/model/check_report.h"
+#include "src/model/service_reasons.h"
 #include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/check_target.h"
 #include "src/runtime/event_log.h"
@@ -132,7 +133,11 @@ class OwnServices {
                                      : runtime::CheckSource::kApi;
     }
     bool is_gone() const { return owner == Owner::kProgram && holder == 0 && !is_awaited; }
-    bool is_unchecked() const { return check != nullptr && !order.check.empty() && !result; }
+    bool is_unchecked() const {
+      return awaits_report() || (check != nullptr && !order.check.empty() && !result);
+    }
+    // Its status is unknown until its holder reconnects.
+    bool awaits_report() const { return is_awaited && order.reason == model::kUnchecked; }
   };
 
   absl::Status CheckFromApi(const Order& order) const;

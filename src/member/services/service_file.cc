@@ -173,11 +173,6 @@ void AddServersOf(const std::string& path, std::vector<model::KeptServer>* serve
 
 }  // namespace
 
-bool HaveApplicationsSurvived(const SavedServices& saved, bool has_rebooted) {
-  const bool was_away = saved.lifecycles && saved.lifecycles->was_away;
-  return !has_rebooted && !saved.has_stopped && !was_away;
-}
-
 [[gnu::cold]] absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
   MUSTER_ASSIGN_OR_RETURN(SavedServices all, ReadServicesOf(folder + kServicesName));
   MUSTER_ASSIGN_OR_RETURN(SavedServices extended, ReadServicesOf(folder + kExtendedName));
@@ -214,6 +209,14 @@ uint16_t WeightOf(const model::IfSet<int64_t>& saved) {
         entry.reason, entry.by_operator.value_or(true)};
   }
   return state;
+}
+
+[[gnu::cold]] void ClearStatusesAfterDowntime(SavedServices* saved) {
+  if (!saved->lifecycles || !saved->lifecycles->was_away) return;
+  for (SavedServices::Entry& entry : saved->services) {
+    const bool can_be_confirmed = !entry.check.empty() || entry.owner == "program";
+    if (entry.status == "up" && can_be_confirmed) entry.status.clear();
+  }
 }
 
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {

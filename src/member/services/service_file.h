@@ -63,17 +63,16 @@ struct SavedServices {
   MUSTER_JSON_FIELDS(saved_us, has_stopped, services, lifecycles)
 };
 
-// Whether a new agent process can assume that the applications have kept running since `saved` was
-// written. That is so only after a crash of the agent. During planned downtime, any application may
-// have been stopped, and the reboot of a container does not set `has_rebooted`.
-bool HaveApplicationsSurvived(const SavedServices& saved, bool has_rebooted);
-
 uint16_t WeightOf(const model::IfSet<int64_t>& saved);
 
 // Without a file, the result is empty. Skips unknown fields.
 absl::StatusOr<SavedServices> ReadServices(const std::string& folder);
 // Its file is read by itself, so damage to the others ends no maintenance.
 absl::StatusOr<Maintenance::State> ReadMaintenance(const std::string& folder);
+
+// If the agent stopped during planned downtime, its applications may have stopped afterwards. This
+// then clears each status `up` that a health check or a reconnecting process can confirm.
+void ClearStatusesAfterDowntime(SavedServices* saved);
 
 // Writes `json` of each entry back, with the present values in it.
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services);

@@ -312,9 +312,11 @@ class LifecycleTest(RackTest):
         for app in apps:
             app.crash()
         self.own.start()
-        expected = {way: Row("down", "starting", True) for way in UNHELD_CHECKED}
+        expected = {way: Row("down", "stopped") for way in ways}
+        expected |= {way: Row("down", "starting", True) for way in UNHELD_CHECKED}
         for host in self.rack.hosts:
-            until(lambda: expected.items() <= rows(host).items())
+            until(lambda: rows(host), expected)
+            assert (failures(host), problems(host)) == ([], set())
             history = host.says("history -o jsonl", 0, "self.started")
             since_downtime = re.split(r'"(?:member\.away|self\.started)"', history)[-1]
             assert '"service.up"' not in since_downtime
