@@ -195,6 +195,11 @@ SavedServices OwnServices::saved() const {
       order.status = ServiceStatus::kDown;
       order.reason = kUnchecked;
     }
+    // With a saved `down`, 1.0.0 would keep it down if its holder reconnects without a status.
+    if (own.awaits_report() && order.check.empty()) {
+      order.status = ServiceStatus::kUp;
+      order.reason.clear();
+    }
     SavedServices::Entry entry = {order.name,
                                   order.port,
                                   kOwnerNames[static_cast<size_t>(own.owner)],
@@ -218,7 +223,11 @@ SavedServices OwnServices::saved() const {
 
     if (!own.life.was_up()) lifecycles.never_up.push_back(key.ToString());
     if (own.life.phase() == Phase::kStarting) lifecycles.starting.push_back(key.ToString());
-    if (own.life.phase() == Phase::kStopped) lifecycles.stopped.push_back(key.ToString());
+    // ClearStatusesAfterDowntime() looks for these among the stopped instances.
+    const bool may_stop = order.status == ServiceStatus::kUp && (is_away_ || own.awaits_report());
+    if (may_stop || own.life.phase() == Phase::kStopped) {
+      lifecycles.stopped.push_back(key.ToString());
+    }
   }
   if (!saved.services.empty() && lifecycles != SavedLifecycles()) {
     saved.lifecycles = std::move(lifecycles);

@@ -215,7 +215,10 @@ uint16_t WeightOf(const model::IfSet<int64_t>& saved) {
   if (!saved->lifecycles || !saved->lifecycles->was_away) return;
   for (SavedServices::Entry& entry : saved->services) {
     const bool can_be_confirmed = !entry.check.empty() || entry.owner == "program";
-    if (entry.status == "up" && can_be_confirmed) entry.status.clear();
+    const absl::StatusOr<Address> ip = model::ParseServiceIp(entry.address.value_or(""));
+    if (entry.status != "up" || !can_be_confirmed || !ip.ok()) continue;
+    const model::ServiceKey key = {entry.name, static_cast<uint16_t>(entry.port), *ip};
+    if (std::ranges::count(saved->lifecycles->stopped, key.ToString()) > 0) entry.status.clear();
   }
 }
 

@@ -41,7 +41,8 @@ class OwnServicesTest : public testing::Test {
   }
   // The agent starts again, with the services that it has saved.
   void Restart(bool is_same_run, const std::vector<ServiceSettings>& configured = {}) {
-    const SavedServices saved = services_->saved();
+    SavedServices saved = services_->saved();
+    ClearStatusesAfterDowntime(&saved);
     services_->Close();
     Begin();
     services_->Start(configured, saved, is_same_run);
@@ -374,6 +375,20 @@ TEST_F(OwnServicesTest, AProgramThatHasComeBackNeedNotListen) {
   EXPECT_TRUE(services_->Put(order, 8).ok());
   listener.reset();
   EXPECT_FALSE(loop_.RunUntil([&] { return Text() != up; }, 5 * kEveryMin.millis()));
+}
+
+TEST_F(OwnServicesTest, AfterPlannedDowntimeEachHolderConfirmsItsStatusOnce) {
+  EXPECT_TRUE(services_->Put(Web(80), 7).ok());
+  EXPECT_TRUE(services_->Put(Web(81), 8).ok());
+  EXPECT_TRUE(services_->Put(Web(82), 0).ok());
+  services_->SetAway(true);
+  Restart(true);
+  EXPECT_EQ(Text(), "80 down: not checked yet, 81 down: not checked yet, 82 up");
+  EXPECT_TRUE(services_->Put(services_->FindOrder({"web", 80}).value_or(Order()), 1).ok());
+  EXPECT_TRUE(was_urgent_);
+  Restart(true);
+  EXPECT_EQ(Text(), "80 up, 81 down: not checked yet, 82 up");
+  EXPECT_EQ(services_->saved().services[1].status, "up") << "for a rollback to 1.0.0";
 }
 
 TEST_F(OwnServicesTest, AfterARestartOfTheHostChecksFindOut) {
