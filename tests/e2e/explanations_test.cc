@@ -30,6 +30,16 @@ class Why : public testing::Test {
   Json Ask(size_t agent, const std::string& name) {
     return cluster_[agent].Get("/v1/members/" + name + "/why").value_or(Json::object());
   }
+  // Another member that has reported `name` to this agent, or "".
+  std::string OtherAccuser(size_t agent, const std::string& name) {
+    for (const Json& verdict : Ask(agent, name).value("verdicts", Json::array())) {
+      if (verdict["type"] != "member.failed" && verdict["type"] != "member.suspected") continue;
+      for (const Json& by : verdict["by"]) {
+        if (by != cluster_[agent].name()) return by;
+      }
+    }
+    return "";
+  }
   // All agents can explain it. The witnesses saw this result over TCP.
   void ExpectCause(size_t victim, const std::string& words, const std::string& tcp) {
     const std::string name = cluster_[victim].name();
@@ -60,12 +70,13 @@ class Why : public testing::Test {
 TIMING_TEST_F(Why, AKilledAgentAndThenTheLossOfItsAccuser, kShortStall) {
   cluster_[4].Kill();
   ExpectCause(4, "its agent is not running", "refused");
-  const Json why = Ask(0, "n5");
-  const std::string accuser = why["verdicts"][0]["by"][0];
-  const size_t index = static_cast<size_t>(accuser[1] - '1');
-  cluster_[index].Kill();
+  // Several agents can reach the verdict at once, so they need not name the same accuser.
+  size_t witness = 0;
+  std::string accuser = OtherAccuser(witness, "n5");
+  while (accuser.empty() && ++witness < 4) accuser = OtherAccuser(witness, "n5");
+  ASSERT_FALSE(accuser.empty()) << cluster_.Describe();
+  cluster_[static_cast<size_t>(accuser[1] - '1')].Kill();
   ASSERT_TRUE(cluster_.WaitAllSee({accuser}, "failed")) << cluster_.Describe();
-  const size_t witness = index == 0 ? 1 : 0;
   const Json later = Ask(witness, "n5");
   ASSERT_EQ(later["missing"].size(), 1u) << later.dump(1);
   EXPECT_EQ(later["missing"][0]["name"], accuser);
