@@ -72,10 +72,6 @@ _HOT = (_below("src/agent", "dns events") +
         _below("src/api", "consul context http offer requests") +
         _below("src/member", "model services"))
 
-# The packaged library also has these at -Os, because Ubuntu's hardening flags would take it past
-# its limit. Much of this code is for health checks and service files, which only an agent has.
-_SMALL_IN_PACKAGED_LIBRARY = _below("src/member", "services")
-
 # Test cases spend their time in what they test, and are compiled in half the time so. In these
 # folders, that also holds for their helpers.
 _QUICK_TESTS = _below("tests", "compat e2e fuzz scenario store testing unit") + ["bench/soak/"]
@@ -126,7 +122,6 @@ def variants_of_folder(has_cases):
         _setting("checked"): instrumented,
         _setting("coverage"): instrumented,
         _setting("files"): "quick",
-        _setting("library"): "small" if _is_in(_SMALL_IN_PACKAGED_LIBRARY) else normal,
         _setting("release"): usual,
         _setting("threads"): "threads" if _is_in(_THREADED) else normal,
         "//conditions:default": usual,
