@@ -28,8 +28,12 @@ class Mailer : public GuestMailer {
   // follow from the event. At most `max` at a time. If none is left, it sends a Have.
   void SendEvent(const Address& to, const UserEventRef& event, Fragment header,
                  const Window& missing = Window(), size_t max = 1);
+  // The fragments of the event, or one more, because the length of its other fields varies.
+  static size_t FragmentsMax(const UserEvent& event) {
+    return Fragment::CountOf(event.bytes() + 32);
+  }
   // Whether it takes more than one datagram. Some smaller ones count too.
-  static bool IsLong(const UserEvent& event) { return event.bytes() > kFragmentBytes - 32; }
+  static bool IsLong(const UserEvent& event) { return FragmentsMax(event) > 1; }
   void SendHave(const Address& to, const UserEvent& event, uint32_t flight, const Range& range);
   // False: it is a large value or a bundle, and the member is too old for that.
   bool CanRead(const HostId& member, const UserEvent& event) const;

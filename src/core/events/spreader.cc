@@ -27,33 +27,66 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
     Flight flight{.event = event, .range = part, .is_known = is_known, .to = to->id()};
     if (is_bundle) {
       flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
-      BeginBulk(std::move(flight));
+      flight.burst = kBundleFragments;
+      flight.first_to = flight.to;
+      if (++bundles_to_[flight.to] == kBundlesToOne) ++full_members_;
+      Begin(std::move(flight));
     } else if (is_long) {
       if (std::exchange(is_unsent, false)) unsent_ = event;
-      flight.began = turn_.now;
-      backlog_.push_back(std::move(flight));
-      SendBacklog(to->id());
+      CoverLong(std::move(flight));
     } else {
       Begin(std::move(flight));
     }
   }
 }
 
+void Spreader::CoverLong(Flight flight) {
+  const HostId to = flight.to;
+  CongestionWindow& window = WindowOf(to);
+  const bool is_near =
+      !mailer_.IsFar(to) && std::min(window.quickest(), mailer_.hop_time()) <= kNearMax;
+  if (flight.event->sender == turn_.identity.id && window.events() == 0 && is_near &&
+      flight.usual_burst() == kFirstBurst) {
+    // A single own event is announced, and is not paced. On a slow uplink, most flights then time
+    // out early, and their members pull the event from a faster peer.
+    if (flight.event == unsent_) unsent_ = nullptr;
+    window.AddEvent();
+    flight.first_to = to;
+    flight.is_known = true;
+    return Begin(std::move(flight));
+  }
+  Enqueue(std::move(flight));
+}
+
+void Spreader::Enqueue(Flight flight) {
+  const HostId to = flight.to;
+  flight.is_paced = true;
+  flight.began = turn_.now;
+  backlog_.push_back(std::move(flight));
+  SendBacklog(to);
+}
+
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
   if (member == nullptr || !mailer_.CanRead(to, *event)) return;
-  Begin({.event = event,
-         .range = {to.hi, to.hi},
-         .is_known = request != 0,
-         .request = request,
-         .to = member->id()});
-  const Flight& flight = *flights_.Find(last_flight_);
-  if (event->sender == turn_.identity.id || !IsEarlyFarPull(flight)) return;
+  Flight flight{.event = event,
+                .range = {to.hi, to.hi},
+                .is_known = true,
+                .request = request,
+                .to = member->id()};
+  if (request != 0 || event->is_large()) return Begin(std::move(flight));
+  std::erase(silent_, flight.to);  // it has just sent a pull
+  Enqueue(std::move(flight));
+}
+
+void Spreader::AskSenderAboutTree(uint32_t number, const Flight& flight) {
+  const UserEvent& event = *flight.event;
+  if (event.sender == turn_.identity.id || !IsEarlyFarPull(flight)) return;
   // Only the sender knows whether its tree is still active. Nothing waits for its response.
-  const MemberView* const sender = view_.Find(event->sender);
+  const MemberView* const sender = view_.Find(event.sender);
   if (sender == nullptr || !sender->is_up()) return;
-  mailer_.SendHave(sender->attributes().address, *event, Stamp(last_flight_, flight),
-                   {event->sender.hi, event->sender.hi});
+  mailer_.SendHave(sender->attributes().address, event, Stamp(number, flight),
+                   {event.sender.hi, event.sender.hi});
 }
 
 bool Spreader::IsCrossingZones(const UserEventRef& event, uint64_t zone) const {
@@ -72,7 +105,7 @@ bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
   if (std::ranges::any_of(backlog_, is_waiting)) return true;
   return !flights_.All([&](uint32_t, const Flight& flight) {
     return flight.event != event || flight.to != to || flight.request != 0 ||
-           (flight.tries > 1 && !flight.is_distant() && !IsCongested(to));
+           (flight.tries > 1 && !flight.is_distant() && !flight.is_paced);
   });
 }
 
@@ -91,37 +124,49 @@ void Spreader::SendBacklog(const HostId& member) {
     if (flight->to != member && !(can_relay && flight->range.Covers(place))) continue;
     if (flight->event == unsent_) unsent_ = nullptr;
     flight->to = member;
-    BeginBulk(std::move(*flight));
+    BeginPaced(std::move(*flight));
     backlog_.erase(flight);
     if (IsAtLimit(member)) return;
   }
 }
 
-uint8_t Spreader::FirstBurst(const Flight& flight, const Bulk& bulk) {
-  const bool is_near = bulk.quickest <= kNearMax;
-  if (is_near ? bulk.limit == kLongToOneMax : bulk.limit > kLongToOneFirst) return flight.burst;
-  // A slow relay would respond to one fragment in time, and then delay the event for its zone.
-  return mailer_.IsFar(flight.to) && roster_.IsWide(flight.range) ? kFirstBurst : 1;
+CongestionWindow& Spreader::WindowOf(const HostId& member) {
+  CongestionWindow& window = windows_.Use(member, turn_.now);
+  const MemberView* const to = view_.Find(member);
+  if (to != nullptr && window.events() == 0) window.SetProbedRoundTrip(ProbedRoundTrip(*to));
+  return window;
 }
 
-void Spreader::BeginBulk(Flight flight) {
-  flight.first_to = flight.to;
-  flight.burst = flight.usual_burst();
-  Bulk& bulk = bulk_to_[flight.to];
-  const MemberView* const to = view_.Find(flight.to);
-  if (to != nullptr && SmoothedRtt(*to) != Duration())
-    bulk.quickest = std::min(bulk.quickest, SmoothedRtt(*to));
-  if (!IsBundle(*flight.event)) {
-    if (++bulk.long_events > 1) {
-      flight.burst = FirstBurst(flight, bulk);
-    } else if (flight.burst == kFirstBurst && !mailer_.IsFar(flight.to)) {
-      // The quick response to an announcement keeps the timeout short. On a slow uplink, most
-      // flights then end early, and their members pull the event from a faster peer.
-      if (std::min(bulk.quickest, mailer_.hop_time()) <= kNearMax) flight.is_known = true;
-    }
-  } else if (++bulk.bundles == kBundlesToOne) {
-    ++full_members_;
+Duration Spreader::ProbedRoundTrip(const MemberView& member) const {
+  if (SmoothedRtt(member) != Duration() || !mailer_.IsFar(member.id())) return SmoothedRtt(member);
+  return ShortestRtt(view_, ZoneKey(member));
+}
+
+void Spreader::Reserve(const Window& fragments, size_t max, Flight* flight) {
+  if (flight->first_to != flight->to) {
+    if (flight->is_bulk()) WindowOf(flight->first_to).RemoveEvent(&flight->reservation);
+    WindowOf(flight->to).AddEvent();
+    flight->first_to = flight->to;
   }
+  CongestionWindow& window = WindowOf(flight->to);
+  flight->burst = static_cast<uint8_t>(std::min(max, window.RoomFor(flight->reservation)));
+  const size_t count = Mailer::FragmentsMax(*flight->event);
+  size_t lacking = 0;
+  for (size_t i = fragments.next; i < count && lacking < flight->burst; ++i)
+    lacking += fragments.Lacks(i) ? 1 : 0;
+  window.Reserve(lacking, &flight->reservation);
+}
+
+void Spreader::BeginPaced(Flight flight) {
+  // Many members can forward to the same one, so each of them tests an unknown link first.
+  const CongestionWindow& window = WindowOf(flight.to);
+  if (flight.event->sender != turn_.identity.id && !window.is_fast() &&
+      window.quickest() > kNearMax)
+    flight.is_known = true;
+  // A Have reserves room for the fragments that follow it, but not at a silent member, which would
+  // then stop the sender.
+  const size_t burst = flight.is_known ? kFirstBurst : flight.usual_burst();
+  Reserve(Window(), IsSilent(flight.to) ? 0 : burst, &flight);
   Begin(std::move(flight));
 }
 
@@ -133,6 +178,7 @@ void Spreader::Begin(Flight flight) {
   Flight& begun = flights_[last_flight_];
   begun = std::move(flight);
   Send(last_flight_, &begun);
+  AskSenderAboutTree(last_flight_, begun);
 }
 
 void Spreader::Send(uint32_t number, Flight* flight) {
@@ -148,8 +194,15 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   const bool is_pushed = flight->is_bulk() ? flight->tries == 1 && !IsSilent(flight->to)
                                            : flight->tries <= 2 && !Mailer::IsLong(event);
   if (flight->is_known || !is_pushed) return mailer_.SendHave(address, event, stamp, flight->range);
-  mailer_.SendEvent(address, flight->event, {.flight = stamp, .range = flight->range}, Window(),
-                    flight->burst);
+  SendFragments(address, number, Window(), flight);
+}
+
+void Spreader::SendFragments(const Address& to, uint32_t number, const Window& fragments,
+                             Flight* flight) {
+  flight->data_try = flight->earlier_tries + flight->tries;
+  flight->data_sent = turn_.now;
+  mailer_.SendEvent(to, flight->event, {.flight = Stamp(number, *flight), .range = flight->range},
+                    fragments, flight->burst);
 }
 
 UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
@@ -161,20 +214,25 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   if (!flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
   const uint32_t answered = TryOf(answer, *flight);
-  const Queue queue = MeasureQueue(*flight, source.sender, answered);
-  AdaptWindow(*flight, queue);
+  AdaptWindow(*flight, source.sender, answered);
   const bool is_latest = answered == flight->tries;
-  const Duration round_trip = turn_.now - (is_latest ? flight->sent : flight->began);
+  const Duration round_trip = flight->RoundTripOf(answered, turn_.now);
   if (is_latest) flight->quickest = std::min(flight->quickest, round_trip);
-  if ((is_latest || answered == 1) && !flight->is_distant())
+  // One slow or distant member must not raise the hop time of all near ones.
+  const bool is_outlier =
+      flight->is_distant() ||
+      (flight->is_paced && !mailer_.IsFar(source.sender) && round_trip > mailer_.hop_time());
+  if ((is_latest || answered == 1) && !is_outlier)
     mailer_.AddRoundTripTo(source.sender, round_trip);
+  if (flight->is_paced && source.sender == flight->first_to)
+    AdaptCongestionWindow(*flight, answered, round_trip);
   const HostId first_to = flight->first_to;
   UserEventRef received = answer.has_it ? flight->event : nullptr;
   if (answer.has_it) {
     if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
     End(number);
   } else {
-    SendMissing(source, answer, queue, flight);
+    SendMissing(source, answer, flight);
   }
   if (!first_to.is_zero()) SendBacklog(first_to);
   return received;
@@ -190,20 +248,28 @@ Window Spreader::ChooseFragments(const Window& missing, Flight* flight) {
   return are_new && 2 * holes > flight->burst ? Window{flight->received_end} : missing;
 }
 
-void Spreader::SendMissing(const Source& source, const Answer& answer, Queue queue,
-                           Flight* flight) {
+void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* flight) {
   const uint32_t number = answer.flight / kTriesMax;
   // Questions for receipts go to all members again and again. The tree brings a large value.
   if (flight->request != 0 && flight->event->is_large()) return End(number);
   if (answer.fragments.next == Answer::kBusy || !mailer_.CanRead(source.sender, *flight->event)) {
     return GiveUp(number);
   }
-  if (CompetesWithTree(*flight, TryOf(answer, *flight))) return End(number);
-  if (flight->is_distant() && !flight->has_spoken) {
+  const uint32_t answered = TryOf(answer, *flight);
+  if (CompetesWithTree(*flight, answered)) return End(number);
+  size_t max = Window::kSize;
+  if (flight->is_paced) {
+    // Only fragments that we have sent since can have changed what it lacks.
+    if (answered > flight->tries || flight->earlier_tries + answered < flight->data_try) return;
+    const Duration round_trip = flight->RoundTripOf(answered, turn_.now);
+    if (AvoidQueue(number, source.sender, round_trip)) return;
+    if (flight->data_try == 0) max = WindowOf(source.sender).BurstAfterHave(round_trip);
+    if (!flight->has_spoken) flight->ResetTries(turn_.now);
+  } else if (flight->is_distant() && !flight->has_spoken) {
     // Requests for a receipt are repeated, so several flights would send the same fragments.
     if (flight->request != 0) return End(number);
     BeginDistantTransfer(answer.fragments, flight);
-  } else if (TryOf(answer, *flight) != flight->tries) {
+  } else if (answered != flight->tries) {
     return;  // what we have sent since may have changed that
   }
   flight->to = source.sender;
@@ -211,17 +277,43 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Queue que
   const Window fragments = ChooseFragments(answer.fragments, flight);
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
-    flight->burst = NextBurst(*flight, queue);
+    flight->burst = NextBurst(*flight);
     flight->ResetTries(turn_.now);
   } else if (flight->tries == kTriesMax) {
-    return;  // it cannot use what we send; the timeout ends this
+    // It cannot use what we send. A paced flight would block a pull until its long timeout.
+    if (flight->is_paced) GiveUp(number);
+    return;
   }
+  if (flight->is_paced) Reserve(fragments, max, flight);
   ++flight->tries;
   flight->sent = turn_.now;
   timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
-  mailer_.SendEvent(source.from, flight->event,
-                    {.flight = Stamp(number, *flight), .range = flight->range}, fragments,
-                    flight->burst);
+  SendFragments(source.from, number, fragments, flight);
+}
+
+bool Spreader::AvoidQueue(uint32_t number, const HostId& member, Duration round_trip) {
+  const Flight& flight = *flights_.Find(number);
+  if (flight.is_direct()) return false;
+  const CongestionWindow& window = WindowOf(member);
+  // The smallest windows of many forwarding members can together fill a link. Pulls cannot, because
+  // they fetch one event of a sender at a time.
+  if (!flight.has_spoken && flight.event->sender != turn_.identity.id &&
+      window.IsCongested(round_trip)) {
+    GiveUp(number);
+    return true;
+  }
+  if (!roster_.IsWide(flight.range)) return false;
+  const HostId relay = roster_.Draw(flight.range, member)->id();
+  const CongestionWindow* const other = windows_.Find(relay);
+  if (other == nullptr || !other->IsMuchFasterThan(window)) return false;
+  Flight moved{.event = flight.event,
+               .range = flight.range,
+               .is_known = true,
+               .to = relay,
+               .is_paced = true};
+  End(number);
+  BeginPaced(std::move(moved));
+  return true;
 }
 
 void Spreader::BeginDistantTransfer(const Window& missing, Flight* flight) const {
@@ -239,70 +331,52 @@ bool Spreader::IsEarlyFarPull(const Flight& flight) const {
 }
 
 bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
-  if (flight.burst > kFirstBurst || !IsEarlyFarPull(flight)) return false;
+  const bool has_begun = flight.next_missing > 0 && flight.data_try > 0;
+  if (has_begun || !IsEarlyFarPull(flight)) return false;
   const MemberView& to = *view_.Find(flight.to);
-  const Duration usual =
-      SmoothedRtt(to) != Duration() ? SmoothedRtt(to) : ShortestRtt(view_, ZoneKey(to));
-  const Duration round_trip = turn_.now - (answered == flight.tries ? flight.sent : flight.began);
+  const Duration usual = ProbedRoundTrip(to);
+  const Duration round_trip = flight.RoundTripOf(answered, turn_.now);
   return usual != Duration() && round_trip > usual + kQueueMax &&
          (flight.is_sender_busy || IsCrossingZones(flight.event, ZoneKey(to)));
 }
 
-Spreader::Queue Spreader::MeasureQueue(const Flight& flight, const HostId& from,
-                                       uint32_t answered) {
-  if (!flight.is_bulk()) return Queue::kNone;
-  if (answered > flight.tries) return Queue::kShort;  // unknown, so the limit must not change
-  const bool is_bundle = IsBundle(*flight.event);
-  Bulk& bulk = bulk_to_[flight.first_to];
-  Duration& quickest = is_bundle ? quickest_[mailer_.IsFar(from) ? 1 : 0] : bulk.quickest;
-  // A long event takes several round trips, so the time lost to retries must not count as a queue.
-  const Duration round_trip =
-      turn_.now - (answered == flight.tries && !is_bundle ? flight.sent : flight.began);
-  quickest = std::min(quickest, round_trip);
-  if (is_bundle) return round_trip > quickest + kQueueMax ? Queue::kCongested : Queue::kNone;
-  // A single event waits only behind its own fragments, which is no reason to slow it down.
-  if (bulk.bundles + bulk.long_events == 1) return Queue::kNone;
-  const Duration delay = round_trip - quickest * 2;
-  if (delay > kLongQueueMax) return Queue::kCongested;
-  return delay > kQueueMax ? Queue::kShort : Queue::kNone;
+void Spreader::AdaptCongestionWindow(const Flight& flight, uint32_t answered, Duration round_trip) {
+  CongestionWindow& window = WindowOf(flight.first_to);
+  if (answered <= flight.tries && flight.earlier_tries + answered == flight.data_try) {
+    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent);
+  } else if (answered == 1 || answered == flight.tries) {
+    window.OnHaveAnswered(round_trip);
+  }
 }
 
-void Spreader::AdaptWindow(const Flight& flight, Queue queue) {
-  const bool is_congested = queue == Queue::kCongested;
-  window_ = is_congested && window_ >= kWindowCalm ? std::max(window_ - kWindowStep, kWindowCalm)
-                                                   : std::min(window_ + 1, kWindowMax);
-  if (!flight.is_bulk() || queue == Queue::kShort) return;
-  size_t& limit = bulk_to_[flight.first_to].limit;
-  limit = is_congested ? kLongToOneMin : std::min(limit + 2, kLongToOneMax);
+void Spreader::AdaptWindow(const Flight& flight, const HostId& from, uint32_t answered) {
+  if (IsBundle(*flight.event) && answered <= flight.tries) {
+    const Duration round_trip = turn_.now - flight.began;
+    Duration& quickest = quickest_[mailer_.IsFar(from) ? 1 : 0];
+    quickest = std::min(quickest, round_trip);
+    if (round_trip > quickest + kQueueMax && window_ >= kWindowCalm) {
+      window_ = std::max(window_ - kWindowStep, kWindowCalm);
+      return;
+    }
+  }
+  window_ = std::min(window_ + 1, kWindowMax);
 }
 
-uint8_t Spreader::NextBurst(const Flight& flight, Queue queue) const {
-  if (queue == Queue::kCongested && !IsBundle(*flight.event))
-    return std::min(flight.burst, std::clamp<uint8_t>(flight.burst / 2, 2, kFirstBurst));
-  if (queue == Queue::kShort)
-    return IsCongested(flight.to) ? flight.burst : std::max(flight.burst, kFirstBurst);
-  if (flight.is_bulk() && flight.burst == 1 && flight.next_missing == 1)
-    return flight.usual_burst();
-  // A pulled event shares the link with any burst to that member, but is outside of its limits.
-  if (flight.is_direct() && !flight.event->is_large() && IsCongested(flight.to)) return kFirstBurst;
-  const Duration delay = turn_.now - flight.sent - flight.quickest;
-  if (flight.event->is_large() ? delay > kQueueMax
-                               : flight.is_distant() && delay > flight.quickest / 2)
-    return flight.half_burst();
+uint8_t Spreader::NextBurst(const Flight& flight) const {
+  const bool is_slow = turn_.now - flight.sent > flight.quickest + kQueueMax;
+  if (flight.event->is_large() && is_slow) return flight.half_burst();
   return std::min<uint8_t>(flight.burst * 2, Window::kSize);
 }
 
 void Spreader::End(uint32_t number) {
-  const Flight& flight = *flights_.Find(number);
+  Flight& flight = *flights_.Find(number);
   load_ -= flight.load;
-  if (flight.is_bulk()) {
-    Bulk& bulk = bulk_to_[flight.first_to];
-    if (!IsBundle(*flight.event)) {
-      --bulk.long_events;
-    } else if (bulk.bundles-- == kBundlesToOne) {
-      --full_members_;
-    }
-    if (bulk.bundles + bulk.long_events == 0) bulk_to_.Erase(flight.first_to);
+  if (IsBundle(*flight.event)) {
+    size_t& bundles = bundles_to_[flight.first_to];
+    if (bundles-- == kBundlesToOne) --full_members_;
+    if (bundles == 0) bundles_to_.Erase(flight.first_to);
+  } else if (flight.is_bulk()) {
+    WindowOf(flight.first_to).RemoveEvent(&flight.reservation);
   }
   flights_.Erase(number);
   timeouts_.Clear(number);
@@ -316,29 +390,36 @@ void Spreader::GiveUp(uint32_t number) {
 }
 
 bool Spreader::IsFull(const HostId& member) const {
-  const Bulk* const bulk = bulk_to_.Find(member);
-  return bulk != nullptr && bulk->bundles == kBundlesToOne;
+  const size_t* const bundles = bundles_to_.Find(member);
+  return bundles != nullptr && *bundles == kBundlesToOne;
 }
 
 bool Spreader::IsAtLimit(const HostId& member) const {
-  const Bulk* const bulk = bulk_to_.Find(member);
-  return bulk != nullptr && bulk->long_events >= bulk->limit;
-}
-
-bool Spreader::IsCongested(const HostId& member) const {
-  const Bulk* const bulk = bulk_to_.Find(member);
-  return bulk != nullptr && bulk->limit == kLongToOneMin;
+  const CongestionWindow* const window = windows_.Find(member);
+  return window != nullptr && window->is_full();
 }
 
 bool Spreader::IsSilent(const HostId& member) const {
   return std::find(silent_.begin(), silent_.end(), member) != silent_.end();
 }
 
+void Spreader::MarkSilent(const HostId& member) {
+  if (IsSilent(member)) return;
+  if (silent_.size() == kSilentMax) silent_.pop_front();
+  silent_.push_back(member);
+}
+
 void Spreader::OnSilence(uint32_t number) {
   Flight& flight = *flights_.Find(number);
-  if (flight.event->is_large() || flight.is_distant()) flight.burst = flight.half_burst();
-  if (flight.is_distant())
-    return flight.has_spoken && flight.tries < kTriesMax ? Send(number, &flight) : GiveUp(number);
+  // A response that arrived meanwhile can have shown a longer queue.
+  if (const TimePoint until = flight.sent + TimeoutOf(flight); flight.is_paced && turn_.now < until)
+    return timeouts_.Set(number, until);
+  if (flight.event->is_large()) flight.burst = flight.half_burst();
+  if (flight.is_distant()) {
+    const bool goes_on = (flight.has_spoken || flight.is_paced) && flight.tries < kTriesMax;
+    if (!goes_on && flight.is_paced) MarkSilent(flight.to);
+    return goes_on ? Send(number, &flight) : GiveUp(number);
+  }
   window_ = std::max(window_ - kWindowStep, kWindowMin);
   const bool is_wide = roster_.IsWide(flight.range);
   const bool is_open = is_wide && !flight.has_spoken;  // any member of the range may do
@@ -348,12 +429,11 @@ void Spreader::OnSilence(uint32_t number) {
       flight.to = roster_.Draw(flight.range, flight.to)->id();
       flight.is_known = true;
     }
+    if (flight.is_paced && !is_wide && flight.tries >= kQuickTries)
+      load_ -= std::exchange(flight.load, 0);
     return Send(number, &flight);
   }
-  if (!is_wide && !IsSilent(flight.to)) {
-    if (silent_.size() == kSilentMax) silent_.pop_front();
-    silent_.push_back(flight.to);
-  }
+  if (!is_wide) MarkSilent(flight.to);
   const TimePoint until = flight.sent + DistantTimeout(flight);
   if (until <= turn_.now) return GiveUp(number);
   load_ -= std::exchange(flight.load, 0);
@@ -362,7 +442,13 @@ void Spreader::OnSilence(uint32_t number) {
 
 Duration Spreader::TimeoutOf(const Flight& flight) const {
   const Duration hop_time = mailer_.HopTimeTo(flight.to);
-  return flight.is_distant() ? std::max(hop_time, DistantTimeout(flight)) : hop_time;
+  if (!flight.is_paced)
+    return flight.is_distant() ? std::max(hop_time, DistantTimeout(flight)) : hop_time;
+  // Any member of a wide range may do, so a slow one is not worth waiting for.
+  if (!flight.has_spoken && roster_.IsWide(flight.range)) return hop_time;
+  const int doublings = flight.is_distant() ? std::max<int>(flight.tries - kQuickTries, 0) : 0;
+  return std::max({hop_time, windows_.Find(flight.first_to)->timeout(),
+                   Mailer::kPatienceMin * (1 << doublings)});
 }
 
 Duration Spreader::DistantTimeout(const Flight& flight) const {

@@ -15,6 +15,7 @@
 #include "src/base/user_event.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
+#include "src/core/events/congestion_window.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/outgoing.h"
@@ -28,13 +29,15 @@ namespace muster::core::events {
 // What the tree misses, Checks and Pulls find.
 //
 //   an event of one fragment   is sent at once
-//   a bundle or a long event   is sent as a *bulk* flight, within the limits of BURSTS.md
+//   a bundle                   is sent at once too, within the limits of BURSTS.md
+//   a long event               is *paced* by the CongestionWindow of its receiver
 //   anything else              is announced (Have): a large value, or a long set of services
 //   no answer in a hop time    a part with one member: that member again, kTriesMax times in all,
 //                                and from the third time on only a Have
 //                              a larger part: a Have to another member of it; after kMembersTried
 //                                silent members, the part is split, and gets a Have for each part
 //   an answer "I lack it"      the missing fragments, a few at first, then twice as many each time
+//                                of a paced event: as many as the window allows
 //                                of a large value: half as many after a silence or a slow answer
 //   an answer "I have it"      the flight ends; that member looks after its part
 class Spreader {
@@ -54,20 +57,14 @@ class Spreader {
   // Quick members keep the window open, so a member behind a thin line needs a limit of its own.
   // At this many bundles, own events wait, and the member must pull the bundles of others.
   static constexpr size_t kBundlesToOne = 16;
-  // The limit of long events in transit to one member. Further ones wait in the backlog, so that
-  // they delay no other member. Agents up to 1.0.0 assemble only 32 events at a time.
-  static constexpr size_t kLongToOneMin = 8;
-  static constexpr size_t kLongToOneFirst = 12;
-  static constexpr size_t kLongToOneMax = 32;
-  static constexpr uint8_t kFirstBurst = 4;  // fragments, if an event needs several round trips
+  static constexpr uint8_t kFirstBurst = CongestionWindow::kFirstBurst;
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
-  // Long events are allowed one more round trip. At kQueueMax they only stop speeding up. At this
-  // delay they slow down, and much more than bundles, so jitter must not count.
-  static constexpr Duration kLongQueueMax = Duration::Millis(60);
   // Up to this round trip, an additional one is a small price for testing the link.
   static constexpr Duration kNearMax = Duration::Millis(20);
+  // After these tries, a paced flight to a single member doubles its timeout with each further one.
+  static constexpr uint8_t kQuickTries = 3;
 
   // With `only_values` (see Start), long events are announced first. Services are published at
   // startup, when many members would drop the fragments because they do not know the sender yet.
@@ -86,7 +83,7 @@ class Spreader {
   // Gives the event to one member, if it lacks it. `request`: of the receipt that this is for.
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
   // Whether a flight is already bringing the event to this member. After a timeout it counts only
-  // if it is distant or the link is congested, so that a pull can recover from loss.
+  // if it is paced or distant, because any other is about to end.
   bool IsSending(const UserEventRef& event, const HostId& to) const;
   // Whether this is an own event that the tree is still bringing to a responsive member of that
   // zone (0: of any other zone).
@@ -110,7 +107,8 @@ class Spreader {
     uint64_t request = 0;
     size_t load = 1;  // in the window
     HostId to = HostId();
-    HostId first_to = HostId();           // only of a bulk flight
+    HostId first_to = HostId();           // whose limit a *bulk* flight counts against
+    bool is_paced = false;                // by the CongestionWindow of `first_to`
     bool has_spoken = false;              // `to` has answered that it lacks something
     bool is_sender_busy = false;          // the event's sender has reported IsCrossingZones()
     uint64_t next_missing = 0;            // as it said last
@@ -121,6 +119,9 @@ class Spreader {
     TimePoint began = TimePoint();        // the first of these messages
     TimePoint sent = TimePoint();         // the last one
     Duration quickest = Duration::Max();  // round trip
+    CongestionWindow::Reservation reservation = {};
+    uint32_t data_try = 0;  // the last message with fragments, counted with `earlier_tries`
+    TimePoint data_sent = TimePoint();
 
     // The fragments to start with on a link that has room for them.
     uint8_t usual_burst() const {
@@ -130,27 +131,33 @@ class Spreader {
     bool is_direct() const { return range.is_direct(); }
     bool is_bulk() const { return !first_to.is_zero(); }
     bool is_distant() const { return load == 0; }  // see BURSTS.md
+    // Of a response to this try. It is too long for one between the first try and the last.
+    Duration RoundTripOf(uint32_t answered, TimePoint now) const {
+      return now - (answered == tries ? sent : began);
+    }
     void ResetTries(TimePoint now) {
       began = now;
       earlier_tries += std::exchange(tries, 0);
     }
   };
-  // The open bulk flights to one member.
-  struct Bulk {
-    size_t bundles = 0;
-    size_t long_events = 0;               // in transit
-    size_t limit = kLongToOneFirst;       // of `long_events`
-    Duration quickest = Duration::Max();  // the round trip to that member without a queue
-  };
-  enum class Queue { kNone, kShort, kCongested };
-  void BeginBulk(Flight flight);
-  // The fragments that the flight of a long event starts with, if others are open to that member.
-  uint8_t FirstBurst(const Flight& flight, const Bulk& bulk);
-  // The queue that has delayed the response to a bulk flight.
-  Queue MeasureQueue(const Flight& flight, const HostId& from, uint32_t answered);
+  void CoverLong(Flight flight);
+  // Begins a paced flight as soon as its member's window has room.
+  void Enqueue(Flight flight);
+  void BeginPaced(Flight flight);
+  CongestionWindow& WindowOf(const HostId& member);
+  // For a far member that was never probed, that of its zone. Zero: unknown.
+  Duration ProbedRoundTrip(const MemberView& member) const;
+  // Sets the flight's burst to at most `max`, and reserves room for it in its member's window.
+  void Reserve(const Window& fragments, size_t max, Flight* flight);
+  void AdaptCongestionWindow(const Flight& flight, uint32_t answered, Duration round_trip);
+  void AskSenderAboutTree(uint32_t number, const Flight& flight);
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
-  void SendMissing(const Source& source, const Answer& answer, Queue queue, Flight* flight);
+  void SendMissing(const Source& source, const Answer& answer, Flight* flight);
+  void SendFragments(const Address& to, uint32_t number, const Window& fragments, Flight* flight);
+  // Ends a paced flight whose member has responded late, if the event can take a better way: a
+  // faster relay, or a later pull. Returns whether it did.
+  bool AvoidQueue(uint32_t number, const HostId& member, Duration round_trip);
   void BeginDistantTransfer(const Window& missing, Flight* flight) const;
   // Whether this flight serves a pull from another zone, for an event that may still be in transit.
   bool IsEarlyFarPull(const Flight& flight) const;
@@ -158,24 +165,23 @@ class Spreader {
   // event. A copy for each member would delay the tree.
   bool CompetesWithTree(const Flight& flight, uint32_t answered) const;
   void End(uint32_t number);
-  void AdaptWindow(const Flight& flight, Queue queue);
+  void AdaptWindow(const Flight& flight, const HostId& from, uint32_t answered);
   // The flight ends before its range has the event. Other members of the range get a Have.
   void GiveUp(uint32_t number);
-  // How many fragments follow an answer that has shown progress.
-  uint8_t NextBurst(const Flight& flight, Queue queue) const;
+  // How many fragments follow an answer that has shown progress, unless the flight is paced.
+  uint8_t NextBurst(const Flight& flight) const;
   void Begin(Flight flight);
-  // Begins waiting flights, up to the limit of the member, which can be the relay for any of its
+  // Begins waiting flights while the member's window has room. It can be the relay for any of its
   // ranges.
   void SendBacklog(const HostId& member);
   bool IsAtLimit(const HostId& member) const;
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   Duration TimeoutOf(const Flight& flight) const;
-  // The timeout according to the probes of the flight's member. Zero: the flight cannot be distant.
+  // The timeout according to the probes of the flight's member. Zero: unknown, or it is not direct.
   Duration DistantTimeout(const Flight& flight) const;
   bool IsFull(const HostId& member) const;
-  // Whether the last response to an open burst was delayed by a queue.
-  bool IsCongested(const HostId& member) const;
+  void MarkSilent(const HostId& member);
   bool IsSilent(const HostId& member) const;
   // The number of a flight as it travels: it also says which try is answered.
   static uint32_t Stamp(uint32_t number, const Flight& flight) {
@@ -196,10 +202,11 @@ class Spreader {
   DeadlineHeap<uint32_t> timeouts_;
   uint32_t last_flight_ = 0;
   size_t window_ = kWindowCalm;
-  size_t load_ = 0;                  // of all flights
-  LookupMap<HostId, Bulk> bulk_to_;  // by `first_to`
-  size_t full_members_ = 0;          // that have kBundlesToOne bundles
-  std::list<Flight> backlog_;        // flights of long events that have not begun; oldest first
+  size_t load_ = 0;                       // of all flights
+  LookupMap<HostId, size_t> bundles_to_;  // open flights of bundles, by `first_to`
+  size_t full_members_ = 0;               // that have kBundlesToOne bundles
+  CongestionWindows windows_;
+  std::list<Flight> backlog_;  // paced flights that have not begun; oldest first
   // The last own event, until one of its flights begins. So the fastest member sets the pace.
   UserEventRef unsent_;
   // The quickest answer to a bundle from the own zone, and from others.

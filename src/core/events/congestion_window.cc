@@ -1,0 +1,114 @@
+#include "src/core/events/congestion_window.h"
+
+#include <cstdint>
+#include <utility>
+
+namespace muster::core::events {
+namespace {
+
+// A window aims at a queue of one round trip plus kShortQueue, which keeps a fast link busy. It
+// shrinks only at one round trip plus kJitterMax.
+constexpr Duration kShortQueue = Duration::Millis(20);
+constexpr Duration kJitterMax = Duration::Millis(60);
+// The longest queue, at any size. A probe fails at about 1 s, and other senders may share the link.
+// A single event gets more, because the link is idle whenever it waits for a response.
+constexpr Duration kLongQueue = Duration::Millis(200);
+constexpr Duration kLongQueueOfOne = Duration::Millis(300);
+constexpr int64_t kGrowthMax = 8;  // per round trip
+// Without a probe, a longer round trip may include the queue that other senders have built.
+constexpr Duration kUnprobedMax = Duration::Millis(60);
+// Round trips that differ by less have met no queue. On a slow link, one fragment takes longer.
+constexpr Duration kSteady = Duration::Millis(10);
+constexpr Duration kTimeoutMax = Duration::Seconds(1);
+
+}  // namespace
+
+void CongestionWindow::SetProbedRoundTrip(Duration round_trip) {
+  if (round_trip == Duration()) return;
+  probed_ = std::min(probed_, round_trip);
+  if (latest_ == Duration()) latest_ = round_trip;
+}
+
+void CongestionWindow::RemoveEvent(Reservation* reservation) {
+  --events_;
+  in_transit_ -= std::exchange(*reservation, {}).fragments;
+}
+
+size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
+  const size_t others = in_transit_ - reservation.fragments;
+  return others < size_ ? size_ - others : 1;
+}
+
+void CongestionWindow::Reserve(size_t fragments, Reservation* reservation) {
+  in_transit_ = in_transit_ - reservation->fragments + fragments;
+  *reservation = {fragments, in_transit_};
+}
+
+// A queue on a slow link suggests that other members are sending to the same one. If one of them
+// has the same pulled event in transit, the requester stops this supplier after its first fragment.
+size_t CongestionWindow::BurstAfterHave(Duration round_trip) const {
+  if (is_fast()) return kModestSize;
+  return round_trip > BaseRoundTrip() + kJitterMax ? 1 : kFirstBurst;
+}
+
+bool CongestionWindow::IsCongested(Duration round_trip) const {
+  return !is_fast() && round_trip > BaseRoundTrip() + kLongQueue;
+}
+
+bool CongestionWindow::IsMuchFasterThan(const CongestionWindow& other) const {
+  return is_fast() && timeout() * 2 + kShortQueue < other.timeout();
+}
+
+Duration CongestionWindow::BaseRoundTrip() const {
+  if (probed_ != Duration::Max()) return quickest();
+  return quickest_ == Duration::Max() ? Duration() : std::min(quickest_, kUnprobedMax);
+}
+
+void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip) {
+  // The route can have become longer than the probes say.
+  const bool is_steady = round_trip - kSteady < quickest_ && quickest_ < round_trip + kSteady;
+  const Duration base = std::min(is_steady ? quickest_ : BaseRoundTrip(), round_trip);
+  const Duration queue = std::max(round_trip - base, Duration::Micros(1));
+  quickest_ = std::min(quickest_, round_trip);
+  latest_ = round_trip;
+  if (queue > kShortQueue) is_starting_ = false;
+
+  // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
+  // they are spread over the whole round trip.
+  const auto sent = static_cast<int64_t>(reservation.in_transit);
+  const Duration spread = is_starting_ ? Duration() : base;
+  const auto size_for = [&](Duration target) {
+    return sent * (spread + target).micros() / (spread + queue).micros();
+  };
+  const Duration long_queue = events_ > 1 ? kLongQueue : kLongQueueOfOne;
+  const int64_t size = std::min({std::max<int64_t>(size_for(base + kShortQueue), kModestSize),
+                                 size_for(long_queue), sent * kGrowthMax});
+  const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
+  size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
+}
+
+void CongestionWindow::OnHaveAnswered(Duration round_trip) {
+  quickest_ = std::min(quickest_, round_trip);
+  latest_ = std::max(latest_, round_trip);
+}
+
+Duration CongestionWindow::timeout() const { return std::min(latest_ * 3 / 2, kTimeoutMax); }
+
+CongestionWindow& CongestionWindows::Use(const HostId& member, TimePoint now) {
+  if (now - swept_ >= kKeptFor) {
+    swept_ = now;
+    entries_.EraseIf([now](const HostId&, const Entry& entry) {
+      return entry.window.events() == 0 && now - entry.used >= kKeptFor;
+    });
+  }
+  Entry& entry = entries_[member];
+  entry.used = now;
+  return entry.window;
+}
+
+const CongestionWindow* CongestionWindows::Find(const HostId& member) const {
+  const Entry* const entry = entries_.Find(member);
+  return entry == nullptr ? nullptr : &entry->window;
+}
+
+}  // namespace muster::core::events

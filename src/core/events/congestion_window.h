@@ -1,0 +1,94 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+
+#include "src/base/ids.h"
+#include "src/base/lookup_map.h"
+#include "src/base/time.h"
+#include "src/core/events/messages.h"
+
+namespace muster::core::events {
+
+// Limits the long events, and their fragments, that are in transit to one member. The limit follows
+// the time that responses spend in a queue, so that probes on the same link still arrive in time.
+// BURSTS.md has the rules.
+class CongestionWindow {
+ public:
+  // Agents up to 1.0.0 assemble only 32 events at a time.
+  static constexpr size_t kEventsMax = 32;
+  // All sizes count fragments.
+  static constexpr size_t kFirstSize = kBundleFragments;
+  static constexpr size_t kSizeMin = 2;
+  static constexpr size_t kModestSize = Window::kSize;  // so much remains despite jitter
+  static constexpr size_t kFirstBurst = 4;  // of an event that needs several round trips
+
+  // The fragments that one event has in transit.
+  struct Reservation {
+    size_t fragments = 0;
+    size_t in_transit = 0;  // of all events, when these fragments were sent
+  };
+
+  // The round trip of probes to the member. Zero: it is unknown.
+  void SetProbedRoundTrip(Duration round_trip);
+
+  size_t events() const { return events_; }
+  // Whether a further event must wait.
+  bool is_full() const { return events_ >= kEventsMax || (events_ > 0 && room() < kFirstBurst); }
+  void AddEvent() { ++events_; }
+  void RemoveEvent(Reservation* reservation);
+  // The fragments that may replace those of this reservation. It is at least 1, so an event that
+  // has begun never has to wait.
+  size_t RoomFor(const Reservation& reservation) const;
+  void Reserve(size_t fragments, Reservation* reservation);
+
+  // Whether responses have shown that the link is not slow.
+  bool is_fast() const { return size_ >= kModestSize; }
+  // The shortest round trip of any kind. Duration::Max(): there was none.
+  Duration quickest() const { return std::min(probed_, quickest_); }
+  // The fragments that an event may start with, after its Have took this round trip.
+  size_t BurstAfterHave(Duration round_trip) const;
+  // Whether a response with this round trip has met a long queue on a slow link.
+  bool IsCongested(Duration round_trip) const;
+  bool IsMuchFasterThan(const CongestionWindow& other) const;
+
+  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip);
+  void OnHaveAnswered(Duration round_trip);
+  // How long a response may take with the current queue.
+  Duration timeout() const;
+
+ private:
+  size_t room() const { return size_ - std::min(size_, in_transit_); }
+  // The round trip without a queue.
+  Duration BaseRoundTrip() const;
+
+  size_t size_ = kFirstSize;
+  size_t in_transit_ = 0;
+  size_t events_ = 0;
+  bool is_starting_ = true;  // no response has shown a queue yet
+  // Round trips:
+  Duration probed_ = Duration::Max();
+  Duration quickest_ = Duration::Max();
+  Duration latest_;
+};
+
+// The windows of the members that have recently been sent a long event.
+class CongestionWindows {
+ public:
+  // A window without events is discarded after once or twice this time.
+  static constexpr Duration kKeptFor = Duration::Seconds(1);
+
+  // The reference is valid until the next call.
+  CongestionWindow& Use(const HostId& member, TimePoint now);
+  const CongestionWindow* Find(const HostId& member) const;
+
+ private:
+  struct Entry {
+    CongestionWindow window;
+    TimePoint used;
+  };
+  LookupMap<HostId, Entry> entries_;
+  TimePoint swept_;
+};
+
+}  // namespace muster::core::events
