@@ -1,0 +1,135 @@
+// Long events on links that are shared, slow or unsteady.
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "gtest/gtest.h"
+#include "src/sim/cluster.h"
+#include "tests/sim/audience.h"
+
+namespace muster::sim {
+namespace {
+
+constexpr LinkRate k256Kbit = {32'000, 64'000};  // with a queue of 2 s
+constexpr LinkRate k1Mbit = {125'000, 125'000};
+
+// The parameter is the seed.
+class CongestionTest : public ::testing::TestWithParam<uint64_t> {
+ protected:
+  enum class Site { kZone, kUntagged };
+
+  explicit CongestionTest(LatencyModel latency = {}) : cluster_(Config(latency)) {}
+  static ClusterConfig Config(LatencyModel latency) {
+    ClusterConfig config;
+    config.seed = GetParam();
+    config.network.latency = latency;
+    return config;
+  }
+
+  // The last `remote` hosts are behind a link with a round trip of 40 ms.
+  void Start(int hosts, int remote, Site site, const LinkRate& rate) {
+    for (int host = 0; host < hosts; ++host) {
+      cluster_.AddHost("n" + std::to_string(host + 1));
+      const int zone = host < hosts - remote ? 0 : 1;
+      cluster_.network().SetZone(host, zone);
+      if (site == Site::kZone) cluster_.PlaceInZone(host, zone);
+    }
+    cluster_.network().SetLinks(Duration::Millis(20), rate);
+    cluster_.StartTogether();
+    cluster_.RunFor(Duration::Seconds(20));
+  }
+  // Returns the milliseconds until all hosts have the burst.
+  int64_t Deliver(int sender, size_t events, size_t bytes) {
+    const TimePoint start = cluster_.now();
+    cluster_.bursts().Send(sender, audience_.Next(sender, events, bytes));
+    cluster_.RunUntil([&] { return audience_.IsAtTheEnd(); }, Duration::Seconds(60));
+    const int64_t millis = (cluster_.now() - start).millis();
+    cluster_.RunFor(Duration::Seconds(5));
+    EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
+    return millis;
+  }
+  uint64_t Suspicions() const {
+    uint64_t suspicions = 0;
+    for (int host = 0; host < static_cast<int>(cluster_.size()); ++host)
+      suspicions += cluster_.node(host).stats().suspicions;
+    return suspicions;
+  }
+
+  Cluster cluster_;
+  Audience audience_{&cluster_};
+};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, CongestionTest, ::testing::Values(1, 2, 3));
+
+// One copy needs 2.7 s.
+TEST_P(CongestionTest, ABurstLeavesASlowZoneOnlyOnce) {
+  Start(8, 1, Site::kZone, k1Mbit);
+  EXPECT_LE(Deliver(7, 10, 30'000), 4'000);
+  EXPECT_EQ(Suspicions(), 0u);
+}
+
+// Three copies need 10 s.
+TEST_P(CongestionTest, MembersThatShareASlowLinkStayAlive) {
+  Start(8, 3, Site::kUntagged, k256Kbit);
+  EXPECT_LE(Deliver(0, 15, 6'500), 16'000);
+  for (int host = 0; host < 8; ++host) EXPECT_EQ(cluster_.node(host).stats().verdicts, 0u);
+}
+
+// Three copies need 5.3 s.
+TEST_P(CongestionTest, ManyForwardingMembersDoNotFloodASharedLink) {
+  Start(30, 3, Site::kUntagged, k1Mbit);
+  EXPECT_LE(Deliver(0, 30, 6'500), 12'000);
+  EXPECT_EQ(Suspicions(), 0u);
+}
+
+TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
+  Start(8, 4, Site::kZone, {});
+  cluster_.network().SetLinks(Duration::Millis(200));
+  EXPECT_LE(Deliver(0, 30, 30'000), 5'000);
+}
+
+// The values need 3.3 s.
+TEST_P(CongestionTest, ANewMemberFetchesManyValuesWithoutASuspicion) {
+  constexpr size_t kValues = 60;
+  constexpr int kRemote = 7;
+  std::set<std::string> keys;
+  cluster_.events().SetListener([&](int host, const core::EventReport& report) {
+    if (host == kRemote && report.event && report.event->name == "config")
+      keys.insert(report.event->key);
+  });
+  Start(kRemote, 0, Site::kUntagged, k256Kbit);
+  for (size_t i = 0; i < kValues; ++i) {
+    core::events::Draft value;
+    value.name = "config";
+    value.key = std::to_string(i);
+    value.is_retained = true;
+    value.payload = std::string(1'500, 'a');
+    ASSERT_TRUE(cluster_.events().Send(static_cast<int>(i) % kRemote, value).status.ok());
+  }
+  cluster_.RunFor(Duration::Seconds(15));
+
+  cluster_.AddHost("remote");
+  cluster_.config(kRemote).seeds = {DefaultAddress(0)};
+  cluster_.network().SetZone(kRemote, 1);
+  cluster_.Start(kRemote);
+  EXPECT_TRUE(cluster_.RunUntil([&] { return keys.size() == kValues; }, Duration::Seconds(7)));
+  cluster_.RunFor(Duration::Seconds(5));
+  EXPECT_EQ(Suspicions(), 0u);
+}
+
+class JitterTest : public CongestionTest {
+ protected:
+  JitterTest() : CongestionTest(LatencyModel::Uniform(Duration::Millis(1), Duration::Millis(40))) {}
+};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, JitterTest, ::testing::Values(1, 2, 3));
+
+TEST_P(JitterTest, JitterIsNotMistakenForCongestion) {
+  Start(3, 0, Site::kUntagged, {});
+  EXPECT_LE(Deliver(0, 30, 30'000), 500);
+}
+
+}  // namespace
+}  // namespace muster::sim

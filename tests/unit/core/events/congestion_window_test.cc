@@ -1,0 +1,146 @@
+#include "src/core/events/congestion_window.h"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "gtest/gtest.h"
+
+namespace muster::core::events {
+namespace {
+
+class CongestionWindowTest : public ::testing::Test {
+ protected:
+  CongestionWindowTest() { window_.AddEvent(); }
+
+  size_t size() const { return window_.RoomFor(reservation_); }
+  // Fills the window. The response arrives after `millis`.
+  void RoundTrip(int64_t millis) {
+    window_.Reserve(size(), &reservation_);
+    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis));
+  }
+  // The same on a link with a round trip of 40 ms, where a fragment takes `fragment_micros`.
+  void RoundTripAtRate(int64_t fragment_micros) {
+    RoundTrip(40 + static_cast<int64_t>(size()) * fragment_micros / 1'000);
+  }
+
+  CongestionWindow window_;
+  CongestionWindow::Reservation reservation_;
+};
+
+TEST_F(CongestionWindowTest, GrowsEightfoldInEachRoundTripWithoutAQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  EXPECT_EQ(size(), 8u);
+  RoundTrip(40);
+  EXPECT_EQ(size(), 64u);
+  RoundTrip(40);
+  EXPECT_EQ(size(), 512u);
+}
+
+TEST_F(CongestionWindowTest, KeepsTheQueueOfASlowLinkBelow300Milliseconds) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  for (int i = 0; i < 10; ++i) {
+    RoundTripAtRate(30'000);
+    EXPECT_LE(size(), 10u);
+  }
+  EXPECT_GE(size(), 8u);
+  EXPECT_FALSE(window_.is_fast());
+}
+
+TEST_F(CongestionWindowTest, ConcurrentEventsGetAShorterQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  window_.AddEvent();
+  RoundTripAtRate(30'000);
+  EXPECT_EQ(size(), 6u);
+}
+
+// An unchanged window has a steady round trip too, so only a larger one shows the cause of a delay.
+TEST_F(CongestionWindowTest, ShrinksAgainIfASteadyDelayWasItsOwnQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  window_.AddEvent();
+  for (int i = 0; i < 3; ++i) RoundTripAtRate(30'000);
+  EXPECT_EQ(size(), 11u);
+  RoundTripAtRate(30'000);
+  EXPECT_EQ(size(), 7u);
+}
+
+TEST_F(CongestionWindowTest, ShrinksToTwoFragmentsBehindTheQueueOfOtherSenders) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  for (const int64_t millis : {600, 700, 650, 750}) RoundTrip(millis);
+  EXPECT_EQ(size(), 2u);
+}
+
+TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
+  window_.SetProbedRoundTrip(Duration::Millis(1));
+  RoundTrip(1);
+  RoundTrip(50);
+  EXPECT_EQ(size(), 64u);
+  for (int i = 0; i < 10; ++i) RoundTrip(150);
+  EXPECT_EQ(size(), CongestionWindow::kModestSize);
+}
+
+TEST_F(CongestionWindowTest, ASteadyDelayIsALongerRouteAndNotAQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(400);
+  EXPECT_LT(size(), 8u);
+  for (const int64_t millis : {402, 399, 401, 403}) RoundTrip(millis);
+  EXPECT_GT(size(), 32u);
+}
+
+TEST_F(CongestionWindowTest, AFullWindowStopsNewEventsButNotThoseInTransit) {
+  window_.Reserve(4, &reservation_);
+  EXPECT_FALSE(window_.is_full());
+  CongestionWindow::Reservation second;
+  window_.AddEvent();
+  window_.Reserve(4, &second);
+  EXPECT_TRUE(window_.is_full());
+  EXPECT_EQ(window_.RoomFor(second), 4u);
+  EXPECT_EQ(window_.RoomFor({}), 1u);
+  window_.RemoveEvent(&second);
+  EXPECT_FALSE(window_.is_full());
+}
+
+TEST_F(CongestionWindowTest, HasNoMoreEventsThanOlderAgentsAssemble) {
+  while (window_.events() < 31) window_.AddEvent();
+  EXPECT_FALSE(window_.is_full());
+  window_.AddEvent();
+  EXPECT_TRUE(window_.is_full());
+}
+
+TEST_F(CongestionWindowTest, AQueuedHaveIsFollowedByOneFragmentUnlessTheLinkIsFast) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(90)), 4u);
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110)), 1u);
+  EXPECT_FALSE(window_.IsCongested(Duration::Millis(230)));
+  EXPECT_TRUE(window_.IsCongested(Duration::Millis(250)));
+  RoundTrip(40);
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110)), 32u);
+  EXPECT_FALSE(window_.IsCongested(Duration::Millis(250)));
+}
+
+TEST_F(CongestionWindowTest, TheTimeoutFollowsTheLatestRoundTripUpToOneSecond) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  EXPECT_EQ(window_.timeout(), Duration::Millis(60));
+  RoundTrip(200);
+  EXPECT_EQ(window_.timeout(), Duration::Millis(300));
+  window_.OnHaveAnswered(Duration::Seconds(2));
+  EXPECT_EQ(window_.timeout(), Duration::Seconds(1));
+  RoundTrip(40);
+  EXPECT_EQ(window_.timeout(), Duration::Millis(60));
+}
+
+TEST(CongestionWindowsTest, DiscardsOnlyIdleWindows) {
+  const HostId idle = {1, 0};
+  const HostId busy = {2, 0};
+  const TimePoint start = TimePoint() + Duration::Seconds(10);
+  CongestionWindows windows;
+  windows.Use(idle, start);
+  windows.Use(busy, start).AddEvent();
+  windows.Use({3, 0}, start + Duration::Millis(900));
+  EXPECT_NE(windows.Find(idle), nullptr);
+  windows.Use({3, 0}, start + Duration::Seconds(2));
+  EXPECT_EQ(windows.Find(idle), nullptr);
+  EXPECT_NE(windows.Find(busy), nullptr);
+}
+
+}  // namespace
+}  // namespace muster::core::events
