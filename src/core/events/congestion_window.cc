@@ -46,9 +46,10 @@ void CongestionWindow::Reserve(size_t fragments, Reservation* reservation) {
 
 // A queue on a slow link suggests that other members are sending to the same one. If one of them
 // has the same pulled event in transit, the requester stops this supplier after its first fragment.
-size_t CongestionWindow::BurstAfterHave(Duration round_trip) const {
+size_t CongestionWindow::BurstAfterHave(Duration round_trip, bool has_begun) const {
   if (is_fast()) return kModestSize;
-  return round_trip > BaseRoundTrip() + kJitterMax ? 1 : kFirstBurst;
+  if (round_trip > BaseRoundTrip() + kJitterMax) return 1;
+  return has_begun ? kFirstSize : kFirstBurst;
 }
 
 bool CongestionWindow::IsCongested(Duration round_trip) const {
@@ -71,6 +72,7 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const Duration queue = std::max(round_trip - base, Duration::Micros(1));
   quickest_ = std::min(quickest_, round_trip);
   latest_ = round_trip;
+  queue_ = queue;
   if (queue > kShortQueue) is_starting_ = false;
 
   // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
@@ -80,11 +82,20 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const auto size_for = [&](Duration target) {
     return sent * (spread + target).micros() / (spread + queue).micros();
   };
-  const Duration long_queue = events_ > 1 ? kLongQueue : kLongQueueOfOne;
+  const Duration long_queue = std::min(events_ > 1 ? kLongQueue : kLongQueueOfOne, queue_max_);
   const int64_t size = std::min({std::max<int64_t>(size_for(base + kShortQueue), kModestSize),
                                  size_for(long_queue), sent * kGrowthMax});
   const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
   size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
+}
+
+// A full queue drops the end of a burst. Random loss rarely takes a third of it, and says nothing
+// about the link if there was no queue.
+void CongestionWindow::OnResponseMissed(const Reservation& reservation, size_t received) {
+  const size_t sent = reservation.fragments;
+  if (queue_ <= kShortQueue || received + 2 > sent || received * 3 > sent * 2) return;
+  queue_max_ = std::min(queue_max_, std::max(queue_, kShortQueue * 2));
+  size_ = std::max(size_ * received / sent, kSizeMin);
 }
 
 void CongestionWindow::OnHaveAnswered(Duration round_trip) {

@@ -46,13 +46,16 @@ class CongestionWindow {
   bool is_fast() const { return size_ >= kModestSize; }
   // The shortest round trip of any kind. Duration::Max(): there was none.
   Duration quickest() const { return std::min(probed_, quickest_); }
-  // The fragments that an event may start with, after its Have took this round trip.
-  size_t BurstAfterHave(Duration round_trip) const;
+  // The fragments that an event may start with, after its Have took this round trip. `has_begun`:
+  // the member already has some of them.
+  size_t BurstAfterHave(Duration round_trip, bool has_begun) const;
   // Whether a response with this round trip has met a long queue on a slow link.
   bool IsCongested(Duration round_trip) const;
   bool IsMuchFasterThan(const CongestionWindow& other) const;
 
   void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip);
+  // Those fragments got no response, and a later Have has shown how many of them arrived.
+  void OnResponseMissed(const Reservation& reservation, size_t received);
   void OnHaveAnswered(Duration round_trip);
   // How long a response may take with the current queue.
   Duration timeout() const;
@@ -65,7 +68,9 @@ class CongestionWindow {
   size_t size_ = kFirstSize;
   size_t in_transit_ = 0;
   size_t events_ = 0;
-  bool is_starting_ = true;  // no response has shown a queue yet
+  bool is_starting_ = true;               // no response has shown a queue yet
+  Duration queue_;                        // that the latest fragments have met
+  Duration queue_max_ = Duration::Max();  // the link has dropped fragments beyond this one
   // Round trips:
   Duration probed_ = Duration::Max();
   Duration quickest_ = Duration::Max();

@@ -261,10 +261,8 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
   if (flight->is_paced) {
     // Only fragments that we have sent since can have changed what it lacks.
     if (answered > flight->tries || flight->earlier_tries + answered < flight->data_try) return;
-    const Duration round_trip = flight->RoundTripOf(answered, turn_.now);
-    if (AvoidQueue(number, source.sender, round_trip)) return;
-    if (flight->data_try == 0) max = WindowOf(source.sender).BurstAfterHave(round_trip);
-    if (!flight->has_spoken) flight->ResetTries(turn_.now);
+    if (AvoidQueue(number, source.sender, flight->RoundTripOf(answered, turn_.now))) return;
+    max = TakePacedAnswer(source.sender, answer, flight);
   } else if (flight->is_distant() && !flight->has_spoken) {
     // Requests for a receipt are repeated, so several flights would send the same fragments.
     if (flight->request != 0) return End(number);
@@ -289,6 +287,23 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
   flight->sent = turn_.now;
   timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   SendFragments(source.from, number, fragments, flight);
+}
+
+size_t Spreader::TakePacedAnswer(const HostId& from, const Answer& answer, Flight* flight) {
+  CongestionWindow& window = WindowOf(from);
+  const uint32_t answered = TryOf(answer, *flight);
+  const uint64_t received =
+      answer.fragments.next + static_cast<uint64_t>(std::popcount(answer.fragments.held));
+  const uint64_t before = std::min(std::exchange(flight->received, received), received);
+  size_t max = Window::kSize;
+  if (flight->data_try == 0) {
+    max =
+        window.BurstAfterHave(flight->RoundTripOf(answered, turn_.now), answer.fragments.next > 0);
+  } else if (flight->earlier_tries + answered > flight->data_try && from == flight->first_to) {
+    window.OnResponseMissed(flight->reservation, received - before);
+  }
+  if (!flight->has_spoken) flight->ResetTries(turn_.now);
+  return max;
 }
 
 bool Spreader::AvoidQueue(uint32_t number, const HostId& member, Duration round_trip) {

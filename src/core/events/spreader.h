@@ -112,6 +112,7 @@ class Spreader {
     bool has_spoken = false;              // `to` has answered that it lacks something
     bool is_sender_busy = false;          // the event's sender has reported IsCrossingZones()
     uint64_t next_missing = 0;            // as it said last
+    uint64_t received = 0;                // the fragments that it has reported
     uint64_t received_end = 0;            // the index after the last fragment that it has reported
     uint8_t burst = kFirstBurst;          // fragments at a time
     uint32_t earlier_tries = 0;           // messages before the last progress
@@ -155,6 +156,8 @@ class Spreader {
   static Window ChooseFragments(const Window& missing, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Flight* flight);
   void SendFragments(const Address& to, uint32_t number, const Window& fragments, Flight* flight);
+  // Notes what the member has. Returns the most fragments that may follow.
+  size_t TakePacedAnswer(const HostId& from, const Answer& answer, Flight* flight);
   // Ends a paced flight whose member has responded late, if the event can take a better way: a
   // faster relay, or a later pull. Returns whether it did.
   bool AvoidQueue(uint32_t number, const HostId& member, Duration round_trip);

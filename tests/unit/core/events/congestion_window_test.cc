@@ -69,6 +69,27 @@ TEST_F(CongestionWindowTest, ShrinksToTwoFragmentsBehindTheQueueOfOtherSenders) 
   EXPECT_EQ(size(), 2u);
 }
 
+TEST_F(CongestionWindowTest, StaysWithinAShortQueueThatHasOverflowed) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTripAtRate(10'000);
+  ASSERT_EQ(size(), 22u);
+  window_.Reserve(22, &reservation_);
+  window_.OnResponseMissed(reservation_, 20);
+  EXPECT_EQ(size(), 22u) << "random loss";
+  window_.OnResponseMissed(reservation_, 10);
+  EXPECT_EQ(size(), 10u);
+  RoundTripAtRate(10'000);
+  EXPECT_EQ(size(), 8u);
+}
+
+TEST_F(CongestionWindowTest, IgnoresLossWithoutAQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(40);
+  window_.Reserve(32, &reservation_);
+  window_.OnResponseMissed(reservation_, 0);
+  EXPECT_EQ(size(), 64u);
+}
+
 TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
   window_.SetProbedRoundTrip(Duration::Millis(1));
   RoundTrip(1);
@@ -108,12 +129,13 @@ TEST_F(CongestionWindowTest, HasNoMoreEventsThanOlderAgentsAssemble) {
 
 TEST_F(CongestionWindowTest, AQueuedHaveIsFollowedByOneFragmentUnlessTheLinkIsFast) {
   window_.SetProbedRoundTrip(Duration::Millis(40));
-  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(90)), 4u);
-  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110)), 1u);
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(90), false), 4u);
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(90), true), 8u);
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110), true), 1u);
   EXPECT_FALSE(window_.IsCongested(Duration::Millis(230)));
   EXPECT_TRUE(window_.IsCongested(Duration::Millis(250)));
   RoundTrip(40);
-  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110)), 32u);
+  EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110), true), 32u);
   EXPECT_FALSE(window_.IsCongested(Duration::Millis(250)));
 }
 
