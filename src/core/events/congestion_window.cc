@@ -15,6 +15,8 @@ constexpr Duration kJitterMax = Duration::Millis(60);
 constexpr Duration kLongQueue = Duration::Millis(200);
 constexpr Duration kLongQueueOfOne = Duration::Millis(300);
 constexpr int64_t kGrowthMax = 8;  // per round trip
+// The average of the probes includes the usual jitter. Beyond this, it includes an earlier queue.
+constexpr Duration kProbedExcessMax = Duration::Millis(100);
 // Without a probe, a longer round trip may include the queue that other senders have built.
 constexpr Duration kUnprobedMax = Duration::Millis(60);
 // Round trips that differ by less have met no queue. On a slow link, one fragment takes longer.
@@ -61,7 +63,7 @@ bool CongestionWindow::IsMuchFasterThan(const CongestionWindow& other) const {
 }
 
 Duration CongestionWindow::BaseRoundTrip() const {
-  if (probed_ != Duration::Max()) return quickest();
+  if (probed_ != Duration::Max()) return std::min(probed_, quickest_ + kProbedExcessMax);
   return quickest_ == Duration::Max() ? Duration() : std::min(quickest_, kUnprobedMax);
 }
 

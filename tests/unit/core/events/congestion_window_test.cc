@@ -99,6 +99,13 @@ TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
   EXPECT_EQ(size(), CongestionWindow::kModestSize);
 }
 
+TEST_F(CongestionWindowTest, TheUsualJitterOfProbesIsNoQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(130));
+  window_.OnHaveAnswered(Duration::Millis(40));
+  RoundTrip(130);
+  EXPECT_EQ(size(), 64u);
+}
+
 TEST_F(CongestionWindowTest, ASteadyDelayIsALongerRouteAndNotAQueue) {
   window_.SetProbedRoundTrip(Duration::Millis(40));
   RoundTrip(400);
