@@ -209,23 +209,25 @@ void Judge::Announce(const HostId& subject) {
 
 void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
   const Duration tolerance = ToleranceOf(id);
-  // The accuser may have lost contact while the member still responded to us.
-  const TimePoint began =
-      std::max(turn_.now - std::min(Duration::Millis(claim.elapsed_ms), tolerance),
-               network_.LastAnswerOf(id));
+  const TimePoint announced = turn_.now - std::min(Duration::Millis(claim.elapsed_ms), tolerance);
+  // The accuser may have lost contact while the member still responded to us. The outage can then
+  // have begun at any time since that response, so it counts from now.
+  const TimePoint earliest = std::max(announced, network_.LastAnswerOf(id));
+  const TimePoint began = earliest > announced ? turn_.now : announced;
+  const TimePoint verdict_due = earliest + tolerance + kVerdictAfterWindow;
   if (Suspicion* open = suspicions_.Find(id)) {
     open->tolerance = tolerance;
     // Our failed probe was before the accuser's first one, so it belongs to an earlier silence.
-    if (!open->accuser && claim.elapsed_ms != 0 && open->began < began) {
+    if (!open->accuser && claim.elapsed_ms != 0 && open->began < earliest) {
       BeginSilenceAnew(*open, began);
     }
-    return suspicions_.ExpectVerdict(id, began + tolerance + kVerdictAfterWindow);
+    return suspicions_.ExpectVerdict(id, verdict_due);
   }
   Duration window = tolerance * 2;
   if (suspicions_.size() > (view_.table().size() > kLargeCluster ? 0 : kSuspectsAtOnce))
     window += turn_.options.period / 2 * static_cast<int64_t>(turn_.rng.Below(suspicions_.size()));
   suspicions_.Open(turn_.now, id, false, began, began + window).tolerance = tolerance;
-  suspicions_.ExpectVerdict(id, began + tolerance + kVerdictAfterWindow);
+  suspicions_.ExpectVerdict(id, verdict_due);
   view_.NoteSilence(id, began);
 }
 

@@ -387,6 +387,31 @@ TEST_F(JudgeTest, AnAnnouncedOutageDoesNotBeginBeforeTheLastResponseToThisNode) 
   EXPECT_GE(*h_.view.SilentSince(IdOf(kSubject)), asked_at);
 }
 
+// The member may have crashed just before the announcement, long after that response.
+TEST_F(JudgeTest, AnAnnouncedOutageThatAResponseContradictsCountsFromTheAnnouncement) {
+  h_.Meet(9);
+  h_.silent.clear();
+  h_.prober.Probe(*h_.view.Find(IdOf(kSubject)), {.kind = ProbeKind::kExtra});
+  h_.Run(Duration::Millis(100));
+  h_.Pass(Duration::Millis(1400));
+  wire::Update claim = Short(kSubject, kFirst, State::kSuspect);
+  claim.elapsed_ms = 2000;
+  h_.Merge(claim);
+  EXPECT_EQ(*h_.view.SilentSince(IdOf(kSubject)), h_.turn.now);
+}
+
+TEST_F(JudgeTest, AResponseBeforeTheAnnouncedOutageDoesNotDelayIt) {
+  h_.Meet(9);
+  h_.silent.clear();
+  h_.prober.Probe(*h_.view.Find(IdOf(kSubject)), {.kind = ProbeKind::kExtra});
+  h_.Run(Duration::Millis(100));
+  h_.Pass(Duration::Millis(1400));
+  wire::Update claim = Short(kSubject, kFirst, State::kSuspect);
+  claim.elapsed_ms = 1000;
+  h_.Merge(claim);
+  EXPECT_EQ(*h_.view.SilentSince(IdOf(kSubject)), h_.turn.now - Duration::Seconds(1));
+}
+
 TEST_F(JudgeOfStrangersTest, AWitnessLetsGoOfASuspicionThatNobodyAnnounces) {
   h_.vote_of = [](uint64_t) {
     ADD_FAILURE() << "it asks for votes";
