@@ -468,7 +468,9 @@ Duration Spreader::TimeoutOf(const Flight& flight) const {
 
 Duration Spreader::DistantTimeout(const Flight& flight) const {
   const MemberView* const to = view_.Find(flight.to);
-  if (!flight.is_direct() || to == nullptr || SmoothedRtt(*to) == Duration()) return Duration();
+  if (!flight.is_direct() || to == nullptr) return Duration();
+  // In a large cluster, a member never probes most of the others.
+  if (SmoothedRtt(*to) == Duration()) return std::min(flight.quickest, Mailer::kPatienceMax) * 2;
   return SmoothedRtt(*to) + AckTimeout(*to, Duration(), Mailer::kPatienceMax);
 }
 

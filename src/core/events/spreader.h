@@ -181,7 +181,7 @@ class Spreader {
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   Duration TimeoutOf(const Flight& flight) const;
-  // The timeout according to the probes of the flight's member. Zero: unknown, or it is not direct.
+  // The timeout according to the probes of the flight's member. Zero: the flight is not direct.
   Duration DistantTimeout(const Flight& flight) const;
   bool IsFull(const HostId& member) const;
   void MarkSilent(const HostId& member);
