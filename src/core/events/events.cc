@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "src/core/events/bundles.h"
+#include "src/core/events/flight.h"
 #include "src/wire/message.h"
 
 namespace muster::core::events {
@@ -192,8 +193,8 @@ Window Events::MissingAfter(const Source& source, const Fragment& last) const {
 
 bool Events::Admit(const Source& source, const Fragment& fragment) {
   if (!fragment.is_of_large_value()) return true;
-  const Lanes::Flight flight = {source.sender, fragment.flight / Spreader::kTriesMax,
-                                fragment.sender, fragment.sequence};
+  const Lanes::Flight flight = {source.sender, Flight::NumberOf(fragment.flight), fragment.sender,
+                                fragment.sequence};
   if (lanes_.Admit(turn_.now, flight, mailer_.hop_time())) return true;
   if (fragment.is_last)
     mailer_.Send(source.from, Answer{fragment.flight, false, {Answer::kBusy, 0}});

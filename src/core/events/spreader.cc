@@ -32,37 +32,21 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
       if (++bundles_to_[flight.to] == kBundlesToOne) ++full_members_;
       Begin(std::move(flight));
     } else if (is_long) {
-      if (std::exchange(is_unsent, false)) unsent_ = event;
-      CoverLong(std::move(flight));
+      const bool holds_sender = std::exchange(is_unsent, false);
+      if (pacing_.AdmitUnpaced(&flight)) {
+        Begin(std::move(flight));
+      } else {
+        Enqueue(std::move(flight), holds_sender);
+      }
     } else {
       Begin(std::move(flight));
     }
   }
 }
 
-void Spreader::CoverLong(Flight flight) {
+void Spreader::Enqueue(Flight flight, bool holds_sender) {
   const HostId to = flight.to;
-  CongestionWindow& window = WindowOf(to);
-  const bool is_near =
-      !mailer_.IsFar(to) && std::min(window.quickest(), mailer_.hop_time()) <= kNearMax;
-  if (flight.event->sender == turn_.identity.id && window.events() == 0 && is_near &&
-      flight.usual_burst() == kFirstBurst) {
-    // A single own event is announced, and is not paced. On a slow uplink, most flights then time
-    // out early, and their members pull the event from a faster peer.
-    if (flight.event == unsent_) unsent_ = nullptr;
-    window.AddEvent();
-    flight.first_to = to;
-    flight.is_known = true;
-    return Begin(std::move(flight));
-  }
-  Enqueue(std::move(flight));
-}
-
-void Spreader::Enqueue(Flight flight) {
-  const HostId to = flight.to;
-  flight.is_paced = true;
-  flight.began = turn_.now;
-  backlog_.push_back(std::move(flight));
+  pacing_.Enqueue(std::move(flight), holds_sender);
   SendBacklog(to);
 }
 
@@ -76,7 +60,7 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
                 .to = member->id()};
   if (request != 0 || event->is_large()) return Begin(std::move(flight));
   std::erase(silent_, flight.to);  // it has just sent a pull
-  Enqueue(std::move(flight));
+  Enqueue(std::move(flight), /*holds_sender=*/false);
 }
 
 void Spreader::AskSenderAboutTree(uint32_t number, const Flight& flight) {
@@ -85,7 +69,7 @@ void Spreader::AskSenderAboutTree(uint32_t number, const Flight& flight) {
   // Only the sender knows whether its tree is still active. Nothing waits for its response.
   const MemberView* const sender = view_.Find(event.sender);
   if (sender == nullptr || !sender->is_up()) return;
-  mailer_.SendHave(sender->attributes().address, event, Stamp(number, flight),
+  mailer_.SendHave(sender->attributes().address, event, flight.Stamp(number),
                    {event.sender.hi, event.sender.hi});
 }
 
@@ -96,13 +80,13 @@ bool Spreader::IsCrossingZones(const UserEventRef& event, uint64_t zone) const {
     return each.event == event && !each.is_direct() && !is_unanswered &&
            (zone == 0 ? mailer_.IsFar(each.to) : each.range.zone == zone);
   };
-  return std::ranges::any_of(backlog_, crosses) ||
+  return std::ranges::any_of(pacing_.backlog(), crosses) ||
          !flights_.All([&](uint32_t, const Flight& each) { return !crosses(each); });
 }
 
 bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
   const auto is_waiting = [&](const Flight& each) { return each.event == event && each.to == to; };
-  if (std::ranges::any_of(backlog_, is_waiting)) return true;
+  if (std::ranges::any_of(pacing_.backlog(), is_waiting)) return true;
   return !flights_.All([&](uint32_t, const Flight& flight) {
     return flight.event != event || flight.to != to || flight.request != 0 ||
            (flight.tries > 1 && !flight.is_distant() && !flight.is_paced);
@@ -110,70 +94,14 @@ bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
 }
 
 void Spreader::SendBacklog(const HostId& member) {
-  // The sender waits no longer than this for a slow member, so the backlog would keep growing.
-  while (!backlog_.empty() && turn_.now - backlog_.front().began >= History::kYoung) {
-    if (backlog_.front().event == unsent_) unsent_ = nullptr;
-    backlog_.pop_front();
-  }
-  if (backlog_.empty() || IsAtLimit(member)) return;
-  const MemberView* const relay = view_.Find(member);
-  const bool can_relay = relay != nullptr && relay->is_up() && !IsSilent(member);
-  const Range place = {member.hi, member.hi, can_relay ? ZoneKey(*relay) : 0};
-  for (auto next = backlog_.begin(); next != backlog_.end();) {
-    const auto flight = next++;
-    if (flight->to != member && !(can_relay && flight->range.Covers(place))) continue;
-    if (flight->event == unsent_) unsent_ = nullptr;
-    flight->to = member;
-    BeginPaced(std::move(*flight));
-    backlog_.erase(flight);
-    if (IsAtLimit(member)) return;
-  }
-}
-
-CongestionWindow& Spreader::WindowOf(const HostId& member) {
-  CongestionWindow& window = windows_.Use(member, turn_.now);
-  const MemberView* const to = view_.Find(member);
-  if (to != nullptr && window.events() == 0) window.SetProbedRoundTrip(ProbedRoundTrip(*to));
-  return window;
-}
-
-Duration Spreader::ProbedRoundTrip(const MemberView& member) const {
-  if (SmoothedRtt(member) != Duration() || !mailer_.IsFar(member.id())) return SmoothedRtt(member);
-  return ShortestRtt(view_, ZoneKey(member));
-}
-
-void Spreader::Reserve(const Window& fragments, size_t max, Flight* flight) {
-  if (flight->first_to != flight->to) {
-    if (flight->is_bulk()) WindowOf(flight->first_to).RemoveEvent(&flight->reservation);
-    WindowOf(flight->to).AddEvent();
-    flight->first_to = flight->to;
-  }
-  CongestionWindow& window = WindowOf(flight->to);
-  flight->burst = static_cast<uint8_t>(std::min(max, window.RoomFor(flight->reservation)));
-  const size_t count = Mailer::FragmentsMax(*flight->event);
-  size_t lacking = 0;
-  for (size_t i = fragments.next; i < count && lacking < flight->burst; ++i)
-    lacking += fragments.Lacks(i) ? 1 : 0;
-  window.Reserve(lacking, &flight->reservation);
-}
-
-void Spreader::BeginPaced(Flight flight) {
-  // Many members can forward to the same one, so each of them tests an unknown link first.
-  const CongestionWindow& window = WindowOf(flight.to);
-  if (flight.event->sender != turn_.identity.id && !window.is_fast() &&
-      window.quickest() > kNearMax)
-    flight.is_known = true;
-  // A Have reserves room for the fragments that follow it, but not at a silent member, which would
-  // then stop the sender.
-  const size_t burst = flight.is_known ? kFirstBurst : flight.usual_burst();
-  Reserve(Window(), IsSilent(flight.to) ? 0 : burst, &flight);
-  Begin(std::move(flight));
+  if (pacing_.backlog().empty()) return;
+  for (Flight& flight : pacing_.TakeReady(member, IsSilent(member))) Begin(std::move(flight));
 }
 
 void Spreader::Begin(Flight flight) {
   flight.began = turn_.now;
   load_ += flight.load;
-  constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / kTriesMax - 1;
+  constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / Flight::kTriesMax - 1;
   last_flight_ = last_flight_ % kNumberMax + 1;  // 0 means "no flight"
   Flight& begun = flights_[last_flight_];
   begun = std::move(flight);
@@ -188,7 +116,7 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   const Address& address = to->attributes().address;
-  const uint32_t stamp = Stamp(number, *flight);
+  const uint32_t stamp = flight->Stamp(number);
   const UserEvent& event = *flight->event;
   // A silent member may sit behind a full line. More fragments would delay its probes.
   const bool is_pushed = flight->is_bulk() ? flight->tries == 1 && !IsSilent(flight->to)
@@ -201,19 +129,19 @@ void Spreader::SendFragments(const Address& to, uint32_t number, const Window& f
                              Flight* flight) {
   flight->data_try = flight->earlier_tries + flight->tries;
   flight->data_sent = turn_.now;
-  mailer_.SendEvent(to, flight->event, {.flight = Stamp(number, *flight), .range = flight->range},
+  mailer_.SendEvent(to, flight->event, {.flight = flight->Stamp(number), .range = flight->range},
                     fragments, flight->burst);
 }
 
 UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
-  const uint32_t number = answer.flight / kTriesMax;
+  const uint32_t number = Flight::NumberOf(answer.flight);
   Flight* flight = flights_.Find(number);
   if (flight == nullptr) return nullptr;
   if (source.sender == flight->event->sender)
     flight->is_sender_busy = answer.fragments.next == Answer::kBusy;
   if (!flight->range.Has(source.sender)) return nullptr;
   std::erase(silent_, source.sender);
-  const uint32_t answered = TryOf(answer, *flight);
+  const uint32_t answered = flight->TryOf(answer);
   AdaptWindow(*flight, source.sender, answered);
   const bool is_latest = answered == flight->tries;
   const Duration round_trip = flight->RoundTripOf(answered, turn_.now);
@@ -224,8 +152,7 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
       (flight->is_paced && !mailer_.IsFar(source.sender) && round_trip > mailer_.hop_time());
   if ((is_latest || answered == 1) && !is_outlier)
     mailer_.AddRoundTripTo(source.sender, round_trip);
-  if (flight->is_paced && source.sender == flight->first_to)
-    AdaptCongestionWindow(*flight, answered, round_trip);
+  if (flight->is_paced && source.sender == flight->first_to) pacing_.OnAnswer(*flight, answer);
   const HostId first_to = flight->first_to;
   UserEventRef received = answer.has_it ? flight->event : nullptr;
   if (answer.has_it) {
@@ -249,20 +176,20 @@ Window Spreader::ChooseFragments(const Window& missing, Flight* flight) {
 }
 
 void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* flight) {
-  const uint32_t number = answer.flight / kTriesMax;
+  const uint32_t number = Flight::NumberOf(answer.flight);
   // Questions for receipts go to all members again and again. The tree brings a large value.
   if (flight->request != 0 && flight->event->is_large()) return End(number);
   if (answer.fragments.next == Answer::kBusy || !mailer_.CanRead(source.sender, *flight->event)) {
     return GiveUp(number);
   }
-  const uint32_t answered = TryOf(answer, *flight);
+  const uint32_t answered = flight->TryOf(answer);
   if (CompetesWithTree(*flight, answered)) return End(number);
   size_t max = Window::kSize;
   if (flight->is_paced) {
     // Only fragments that we have sent since can have changed what it lacks.
     if (answered > flight->tries || flight->earlier_tries + answered < flight->data_try) return;
     if (AvoidQueue(number, source.sender, flight->RoundTripOf(answered, turn_.now))) return;
-    max = TakePacedAnswer(source.sender, answer, flight);
+    max = pacing_.NoteProgress(source.sender, answer, flight);
   } else if (flight->is_distant() && !flight->has_spoken) {
     // Requests for a receipt are repeated, so several flights would send the same fragments.
     if (flight->request != 0) return End(number);
@@ -277,57 +204,35 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
     flight->next_missing = answer.fragments.next;
     flight->burst = NextBurst(*flight);
     flight->ResetTries(turn_.now);
-  } else if (flight->tries == kTriesMax) {
+  } else if (flight->tries == Flight::kTriesMax) {
     // It cannot use what we send. A paced flight would block a pull until its long timeout.
     if (flight->is_paced) GiveUp(number);
     return;
   }
-  if (flight->is_paced) Reserve(fragments, max, flight);
+  if (flight->is_paced) pacing_.Reserve(fragments, max, flight);
   ++flight->tries;
   flight->sent = turn_.now;
   timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   SendFragments(source.from, number, fragments, flight);
 }
 
-size_t Spreader::TakePacedAnswer(const HostId& from, const Answer& answer, Flight* flight) {
-  CongestionWindow& window = WindowOf(from);
-  const uint32_t answered = TryOf(answer, *flight);
-  const uint64_t received =
-      answer.fragments.next + static_cast<uint64_t>(std::popcount(answer.fragments.held));
-  const uint64_t before = std::min(std::exchange(flight->received, received), received);
-  size_t max = Window::kSize;
-  if (flight->data_try == 0) {
-    max =
-        window.BurstAfterHave(flight->RoundTripOf(answered, turn_.now), answer.fragments.next > 0);
-  } else if (flight->earlier_tries + answered > flight->data_try && from == flight->first_to) {
-    window.OnResponseMissed(flight->reservation, received - before);
-  }
-  if (!flight->has_spoken) flight->ResetTries(turn_.now);
-  return max;
-}
-
 bool Spreader::AvoidQueue(uint32_t number, const HostId& member, Duration round_trip) {
   const Flight& flight = *flights_.Find(number);
   if (flight.is_direct()) return false;
-  const CongestionWindow& window = WindowOf(member);
   // The smallest windows of many forwarding members can together fill a link. Pulls cannot, because
   // they fetch one event of a sender at a time.
   if (!flight.has_spoken && flight.event->sender != turn_.identity.id &&
-      window.IsCongested(round_trip)) {
+      pacing_.IsCongested(member, round_trip)) {
     GiveUp(number);
     return true;
   }
   if (!roster_.IsWide(flight.range)) return false;
   const HostId relay = roster_.Draw(flight.range, member)->id();
-  const CongestionWindow* const other = windows_.Find(relay);
-  if (other == nullptr || !other->IsMuchFasterThan(window)) return false;
-  Flight moved{.event = flight.event,
-               .range = flight.range,
-               .is_known = true,
-               .to = relay,
-               .is_paced = true};
+  if (!pacing_.IsMuchFaster(relay, member)) return false;
+  Flight moved{.event = flight.event, .range = flight.range, .is_known = true, .to = relay};
   End(number);
-  BeginPaced(std::move(moved));
+  pacing_.Prepare(&moved, IsSilent(relay));
+  Begin(std::move(moved));
   return true;
 }
 
@@ -349,19 +254,10 @@ bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
   const bool has_begun = flight.next_missing > 0 && flight.data_try > 0;
   if (has_begun || !IsEarlyFarPull(flight)) return false;
   const MemberView& to = *view_.Find(flight.to);
-  const Duration usual = ProbedRoundTrip(to);
+  const Duration usual = pacing_.ProbedRoundTrip(to);
   const Duration round_trip = flight.RoundTripOf(answered, turn_.now);
   return usual != Duration() && round_trip > usual + kQueueMax &&
          (flight.is_sender_busy || IsCrossingZones(flight.event, ZoneKey(to)));
-}
-
-void Spreader::AdaptCongestionWindow(const Flight& flight, uint32_t answered, Duration round_trip) {
-  CongestionWindow& window = WindowOf(flight.first_to);
-  if (answered <= flight.tries && flight.earlier_tries + answered == flight.data_try) {
-    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent);
-  } else if (answered == 1 || answered == flight.tries) {
-    window.OnHaveAnswered(round_trip);
-  }
 }
 
 void Spreader::AdaptWindow(const Flight& flight, const HostId& from, uint32_t answered) {
@@ -391,7 +287,7 @@ void Spreader::End(uint32_t number) {
     if (bundles-- == kBundlesToOne) --full_members_;
     if (bundles == 0) bundles_to_.Erase(flight.first_to);
   } else if (flight.is_bulk()) {
-    WindowOf(flight.first_to).RemoveEvent(&flight.reservation);
+    pacing_.Release(&flight);
   }
   flights_.Erase(number);
   timeouts_.Clear(number);
@@ -407,11 +303,6 @@ void Spreader::GiveUp(uint32_t number) {
 bool Spreader::IsFull(const HostId& member) const {
   const size_t* const bundles = bundles_to_.Find(member);
   return bundles != nullptr && *bundles == kBundlesToOne;
-}
-
-bool Spreader::IsAtLimit(const HostId& member) const {
-  const CongestionWindow* const window = windows_.Find(member);
-  return window != nullptr && window->is_full();
 }
 
 bool Spreader::IsSilent(const HostId& member) const {
@@ -431,14 +322,14 @@ void Spreader::OnSilence(uint32_t number) {
     return timeouts_.Set(number, until);
   if (flight.event->is_large()) flight.burst = flight.half_burst();
   if (flight.is_distant()) {
-    const bool goes_on = (flight.has_spoken || flight.is_paced) && flight.tries < kTriesMax;
+    const bool goes_on = (flight.has_spoken || flight.is_paced) && flight.tries < Flight::kTriesMax;
     if (!goes_on && flight.is_paced) MarkSilent(flight.to);
     return goes_on ? Send(number, &flight) : GiveUp(number);
   }
   window_ = std::max(window_ - kWindowStep, kWindowMin);
   const bool is_wide = roster_.IsWide(flight.range);
   const bool is_open = is_wide && !flight.has_spoken;  // any member of the range may do
-  const uint8_t tries_max = is_open ? kMembersTried : IsSilent(flight.to) ? 1 : kTriesMax;
+  const uint8_t tries_max = is_open ? kMembersTried : IsSilent(flight.to) ? 1 : Flight::kTriesMax;
   if (flight.tries < tries_max) {
     if (is_open) {
       flight.to = roster_.Draw(flight.range, flight.to)->id();
@@ -462,8 +353,7 @@ Duration Spreader::TimeoutOf(const Flight& flight) const {
   // Any member of a wide range may do, so a slow one is not worth waiting for.
   if (!flight.has_spoken && roster_.IsWide(flight.range)) return hop_time;
   const int doublings = flight.is_distant() ? std::max<int>(flight.tries - kQuickTries, 0) : 0;
-  return std::max({hop_time, windows_.Find(flight.first_to)->timeout(),
-                   Mailer::kPatienceMin * (1 << doublings)});
+  return std::max({hop_time, pacing_.TimeoutOf(flight), Mailer::kPatienceMin * (1 << doublings)});
 }
 
 Duration Spreader::DistantTimeout(const Flight& flight) const {
@@ -486,8 +376,7 @@ void Spreader::Check() const {
     return flight.load <= kBundleLoad;
   }));
   MUSTER_CHECK(flights_.size() == timeouts_.size() && load == load_);
-  for (const Flight& flight : backlog_) MUSTER_CHECK(IsAtLimit(flight.to));
-  MUSTER_CHECK(unsent_ == nullptr || !backlog_.empty());
+  pacing_.Check();
 }
 
 }  // namespace muster::core::events

@@ -1,12 +1,9 @@
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <list>
-#include <utility>
 
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
@@ -15,10 +12,11 @@
 #include "src/base/user_event.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
-#include "src/core/events/congestion_window.h"
+#include "src/core/events/flight.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/outgoing.h"
+#include "src/core/events/pacing.h"
 #include "src/core/events/roster.h"
 #include "src/core/members/view.h"
 
@@ -30,7 +28,7 @@ namespace muster::core::events {
 //
 //   an event of one fragment   is sent at once
 //   a bundle                   is sent at once too, within the limits of BURSTS.md
-//   a long event               is *paced* by the CongestionWindow of its receiver
+//   a long event               is *paced* by the congestion window of its receiver (Pacing)
 //   anything else              is announced (Have): a large value, or a long set of services
 //   no answer in a hop time    a part with one member: that member again, kTriesMax times in all,
 //                                and from the third time on only a Have
@@ -43,7 +41,6 @@ namespace muster::core::events {
 class Spreader {
  public:
   static constexpr size_t kParts = 8;
-  static constexpr uint8_t kTriesMax = 8;
   static constexpr uint8_t kMembersTried = 3;
   // Own events fly only if fewer flights than the *window* are open. It grows by one with each
   // answer, and shrinks by kWindowStep with each silence. So a host or line that is overloaded gets
@@ -57,12 +54,9 @@ class Spreader {
   // Quick members keep the window open, so a member behind a thin line needs a limit of its own.
   // At this many bundles, own events wait, and the member must pull the bundles of others.
   static constexpr size_t kBundlesToOne = 16;
-  static constexpr uint8_t kFirstBurst = CongestionWindow::kFirstBurst;
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
-  // Up to this round trip, an additional one is a small price for testing the link.
-  static constexpr Duration kNearMax = Duration::Millis(20);
   // After these tries, a paced flight to a single member doubles its timeout with each further one.
   static constexpr uint8_t kQuickTries = 3;
 
@@ -75,7 +69,8 @@ class Spreader {
         mailer_(*mailer),
         roster_(*roster),
         receipts_(*receipts),
-        only_values_(only_values) {}
+        only_values_(only_values),
+        pacing_(*turn, view, mailer) {}
 
   // Sends the event to all members of the range, without this one. `is_known`: they probably have
   // it already, so it is only announced.
@@ -91,7 +86,7 @@ class Spreader {
   // Returns the event or bundle of the flight if the peer has it now, and otherwise null.
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
-  bool HasRoom() const { return load_ < window_ && full_members_ == 0 && unsent_ == nullptr; }
+  bool HasRoom() const { return load_ < window_ && full_members_ == 0 && !pacing_.holds_sender(); }
 
   bool GoesByZones() { return roster_.has_zones(); }
 
@@ -100,64 +95,13 @@ class Spreader {
   void Check() const;
 
  private:
-  struct Flight {
-    UserEventRef event = nullptr;
-    Range range = Range();
-    bool is_known = false;
-    uint64_t request = 0;
-    size_t load = 1;  // in the window
-    HostId to = HostId();
-    HostId first_to = HostId();           // whose limit a *bulk* flight counts against
-    bool is_paced = false;                // by the CongestionWindow of `first_to`
-    bool has_spoken = false;              // `to` has answered that it lacks something
-    bool is_sender_busy = false;          // the event's sender has reported IsCrossingZones()
-    uint64_t next_missing = 0;            // as it said last
-    uint64_t received = 0;                // the fragments that it has reported
-    uint64_t received_end = 0;            // the index after the last fragment that it has reported
-    uint8_t burst = kFirstBurst;          // fragments at a time
-    uint32_t earlier_tries = 0;           // messages before the last progress
-    uint8_t tries = 0;                    // messages without progress
-    TimePoint began = TimePoint();        // the first of these messages
-    TimePoint sent = TimePoint();         // the last one
-    Duration quickest = Duration::Max();  // round trip
-    CongestionWindow::Reservation reservation = {};
-    uint32_t data_try = 0;  // the last message with fragments, counted with `earlier_tries`
-    TimePoint data_sent = TimePoint();
-
-    // The fragments to start with on a link that has room for them.
-    uint8_t usual_burst() const {
-      return event->bytes() <= kBundleBytesMax ? kBundleFragments : kFirstBurst;
-    }
-    uint8_t half_burst() const { return std::max<uint8_t>(burst / 2, 1); }
-    bool is_direct() const { return range.is_direct(); }
-    bool is_bulk() const { return !first_to.is_zero(); }
-    bool is_distant() const { return load == 0; }  // see BURSTS.md
-    // Of a response to this try. It is too long for one between the first try and the last.
-    Duration RoundTripOf(uint32_t answered, TimePoint now) const {
-      return now - (answered == tries ? sent : began);
-    }
-    void ResetTries(TimePoint now) {
-      began = now;
-      earlier_tries += std::exchange(tries, 0);
-    }
-  };
-  void CoverLong(Flight flight);
   // Begins a paced flight as soon as its member's window has room.
-  void Enqueue(Flight flight);
-  void BeginPaced(Flight flight);
-  CongestionWindow& WindowOf(const HostId& member);
-  // For a far member that was never probed, that of its zone. Zero: unknown.
-  Duration ProbedRoundTrip(const MemberView& member) const;
-  // Sets the flight's burst to at most `max`, and reserves room for it in its member's window.
-  void Reserve(const Window& fragments, size_t max, Flight* flight);
-  void AdaptCongestionWindow(const Flight& flight, uint32_t answered, Duration round_trip);
+  void Enqueue(Flight flight, bool holds_sender);
   void AskSenderAboutTree(uint32_t number, const Flight& flight);
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Flight* flight);
   void SendFragments(const Address& to, uint32_t number, const Window& fragments, Flight* flight);
-  // Notes what the member has. Returns the most fragments that may follow.
-  size_t TakePacedAnswer(const HostId& from, const Answer& answer, Flight* flight);
   // Ends a paced flight whose member has responded late, if the event can take a better way: a
   // faster relay, or a later pull. Returns whether it did.
   bool AvoidQueue(uint32_t number, const HostId& member, Duration round_trip);
@@ -174,10 +118,8 @@ class Spreader {
   // How many fragments follow an answer that has shown progress, unless the flight is paced.
   uint8_t NextBurst(const Flight& flight) const;
   void Begin(Flight flight);
-  // Begins waiting flights while the member's window has room. It can be the relay for any of its
-  // ranges.
+  // Begins waiting flights while the member's window has room.
   void SendBacklog(const HostId& member);
-  bool IsAtLimit(const HostId& member) const;
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   Duration TimeoutOf(const Flight& flight) const;
@@ -186,14 +128,6 @@ class Spreader {
   bool IsFull(const HostId& member) const;
   void MarkSilent(const HostId& member);
   bool IsSilent(const HostId& member) const;
-  // The number of a flight as it travels: it also says which try is answered.
-  static uint32_t Stamp(uint32_t number, const Flight& flight) {
-    return number * kTriesMax + (flight.earlier_tries + flight.tries - 1u) % kTriesMax;
-  }
-  // The try that a response is for. Above `flight.tries`, it is from before the last progress.
-  static uint32_t TryOf(const Answer& answer, const Flight& flight) {
-    return (answer.flight - flight.earlier_tries) % kTriesMax + 1;
-  }
 
   Turn& turn_;
   const View& view_;
@@ -208,10 +142,7 @@ class Spreader {
   size_t load_ = 0;                       // of all flights
   LookupMap<HostId, size_t> bundles_to_;  // open flights of bundles, by `first_to`
   size_t full_members_ = 0;               // that have kBundlesToOne bundles
-  CongestionWindows windows_;
-  std::list<Flight> backlog_;  // paced flights that have not begun; oldest first
-  // The last own event, until one of its flights begins. So the fastest member sets the pace.
-  UserEventRef unsent_;
+  Pacing pacing_;
   // The quickest answer to a bundle from the own zone, and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
