@@ -90,6 +90,13 @@ TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   EXPECT_LE(Deliver(0, 30, 30'000), 5'000);
 }
 
+// The probes have only seen the quiet network.
+TEST_P(CongestionTest, SuddenJitterIsNotMistakenForCongestion) {
+  Start(2, 0, Site::kUntagged, {});
+  cluster_.network().SetLatency(LatencyModel::Uniform(Duration::Millis(15), Duration::Millis(165)));
+  EXPECT_LE(Deliver(0, 30, 60'000), 4'000);
+}
+
 // The values need 3.3 s.
 TEST_P(CongestionTest, ANewMemberFetchesManyValuesWithoutASuspicion) {
   constexpr size_t kValues = 60;

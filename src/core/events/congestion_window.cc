@@ -43,7 +43,7 @@ size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
 
 void CongestionWindow::Reserve(size_t fragments, Reservation* reservation) {
   in_transit_ = in_transit_ - reservation->fragments + fragments;
-  *reservation = {fragments, in_transit_};
+  *reservation = {fragments, in_transit_, ++reservations_};
 }
 
 // A queue on a slow link suggests that other members are sending to the same one. If one of them
@@ -63,11 +63,25 @@ bool CongestionWindow::IsMuchFasterThan(const CongestionWindow& other) const {
 }
 
 Duration CongestionWindow::BaseRoundTrip() const {
-  if (probed_ != Duration::Max()) return std::min(probed_, quickest_ + kProbedExcessMax);
-  return quickest_ == Duration::Max() ? Duration() : std::min(quickest_, kUnprobedMax);
+  if (quickest_ == Duration::Max()) return probed_ == Duration::Max() ? Duration() : probed_;
+  const Duration usual = probed_ == Duration::Max()
+                             ? std::min(quickest_, kUnprobedMax)
+                             : std::min(probed_, quickest_ + kProbedExcessMax);
+  return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
+}
+
+// A queue keeps its packets in order, so it cannot be the reason why a response was overtaken.
+void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round_trip) {
+  if (answered.order > newest_answered_) {
+    newest_answered_ = answered.order;
+    of_newest_answered_ = round_trip;
+  } else if (answered.order < newest_answered_) {
+    jitter_ = std::clamp(round_trip - of_newest_answered_, jitter_, kLongQueue);
+  }
 }
 
 void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip) {
+  MeasureJitter(reservation, round_trip);
   // The route can have become longer than the probes say.
   const bool is_steady = round_trip - kSteady < quickest_ && quickest_ < round_trip + kSteady;
   const Duration base = std::min(is_steady ? quickest_ : BaseRoundTrip(), round_trip);

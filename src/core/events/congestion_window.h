@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
@@ -27,6 +28,7 @@ class CongestionWindow {
   struct Reservation {
     size_t fragments = 0;
     size_t in_transit = 0;  // of all events, when these fragments were sent
+    uint64_t order = 0;     // among all reservations
   };
 
   // The round trip of probes to the member. Zero: it is unknown.
@@ -64,17 +66,22 @@ class CongestionWindow {
   size_t room() const { return size_ - std::min(size_, in_transit_); }
   // The round trip without a queue.
   Duration BaseRoundTrip() const;
+  void MeasureJitter(const Reservation& answered, Duration round_trip);
 
   size_t size_ = kFirstSize;
   size_t in_transit_ = 0;
   size_t events_ = 0;
+  uint64_t reservations_ = 0;
+  uint64_t newest_answered_ = 0;  // the highest order with a response
   bool is_starting_ = true;               // no response has shown a queue yet
   Duration queue_;                        // that the latest fragments have met
   Duration queue_max_ = Duration::Max();  // the link has dropped fragments beyond this one
+  Duration jitter_;  // the most by which a response was slower than one that overtook it
   // Round trips:
   Duration probed_ = Duration::Max();
   Duration quickest_ = Duration::Max();
   Duration latest_;
+  Duration of_newest_answered_;
 };
 
 // The windows of the members that have recently been sent a long event.

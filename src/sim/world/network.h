@@ -117,6 +117,7 @@ class Network {
   // Limits the host's own line, each way. Packets queue in the order of sending.
   void SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress);
   void SetNoise(uint32_t duplicate_ppm, uint32_t corrupt_ppm, uint32_t reorder_ppm);
+  void SetLatency(const LatencyModel& latency) { config_.latency = latency; }
   void SetFilter(Filter filter) { filter_ = std::move(filter); }
   Nats& nats() { return nats_; }
   const Nats& nats() const { return nats_; }

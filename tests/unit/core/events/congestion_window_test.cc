@@ -46,6 +46,19 @@ TEST_F(CongestionWindowTest, KeepsTheQueueOfASlowLinkBelow300Milliseconds) {
   EXPECT_FALSE(window_.is_fast());
 }
 
+TEST_F(CongestionWindowTest, TheDelayOfAnOvertakenResponseIsNoQueue) {
+  for (const bool is_overtaken : {false, true}) {
+    CongestionWindow window;
+    window.SetProbedRoundTrip(Duration::Millis(20));
+    CongestionWindow::Reservation first, second;
+    window.Reserve(4, &first);
+    window.Reserve(4, &second);
+    window.OnFragmentsAnswered(is_overtaken ? second : first, Duration::Millis(20));
+    window.OnFragmentsAnswered(is_overtaken ? first : second, Duration::Millis(220));
+    EXPECT_EQ(window.is_fast(), is_overtaken);
+  }
+}
+
 TEST_F(CongestionWindowTest, ConcurrentEventsGetAShorterQueue) {
   window_.SetProbedRoundTrip(Duration::Millis(40));
   window_.AddEvent();
