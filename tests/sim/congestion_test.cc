@@ -84,6 +84,16 @@ TEST_P(CongestionTest, ManyForwardingMembersDoNotFloodASharedLink) {
   EXPECT_EQ(Suspicions(), 0u);
 }
 
+// The first burst overflows the queue, and the slow member pulls the rest.
+TEST_P(CongestionTest, PullsDoNotLetTheNextBurstOverflowTheLinkAgain) {
+  Start(3, 1, Site::kUntagged, k256Kbit);
+  Deliver(0, 80, 2'000);
+  const uint64_t drops = cluster_.network().counts().tail_drops;
+  ASSERT_GT(drops, 0u);
+  Deliver(0, 80, 2'000);
+  EXPECT_LT(cluster_.network().counts().tail_drops - drops, drops / 2);
+}
+
 TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   Start(8, 4, Site::kZone, {});
   cluster_.network().SetLinks(Duration::Millis(200));
