@@ -72,7 +72,7 @@ class CongestionWindow {
   size_t in_transit_ = 0;
   size_t events_ = 0;
   uint64_t reservations_ = 0;
-  uint64_t newest_answered_ = 0;  // the highest order with a response
+  uint64_t newest_answered_ = 0;          // the highest order with a response
   bool is_starting_ = true;               // no response has shown a queue yet
   Duration queue_;                        // that the latest fragments have met
   Duration queue_max_ = Duration::Max();  // the link has dropped fragments beyond this one
