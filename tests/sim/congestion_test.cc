@@ -94,6 +94,24 @@ TEST_P(CongestionTest, PullsDoNotLetTheNextBurstOverflowTheLinkAgain) {
   EXPECT_LT(cluster_.network().counts().tail_drops - drops, drops / 2);
 }
 
+// The burst has about 1,000 fragments, and the queue holds 11.
+TEST_P(CongestionTest, AShortQueueDropsFewerFragmentsThanItDelivers) {
+  Start(2, 1, Site::kUntagged, {375'000, 11'250});
+  EXPECT_LE(Deliver(0, 15, 60'000), 10'000);
+  EXPECT_LT(cluster_.network().counts().tail_drops, 1'000u);
+}
+
+TEST_P(CongestionTest, ACatchUpOnAFastLinkDoesNotSlowTheNextBurst) {
+  Start(2, 1, Site::kUntagged, {});
+  const int64_t before = Deliver(0, 5'000, 200);
+  cluster_.faults().Crash(1);
+  cluster_.bursts().Send(0, audience_.Next(0, 60, 5'000));
+  cluster_.RunFor(Duration::Seconds(3));
+  cluster_.faults().Restart(1, {});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return audience_.IsAtTheEnd(); }, Duration::Seconds(30)));
+  EXPECT_LE(Deliver(0, 5'000, 200), before);
+}
+
 TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   Start(8, 4, Site::kZone, {});
   cluster_.network().SetLinks(Duration::Millis(200));

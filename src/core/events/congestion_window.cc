@@ -21,6 +21,8 @@ constexpr Duration kProbedExcessMax = Duration::Millis(100);
 constexpr Duration kUnprobedMax = Duration::Millis(60);
 // Round trips that differ by less have met no queue. On a slow link, one fragment takes longer.
 constexpr Duration kSteady = Duration::Millis(10);
+// Random loss stays below this on any link that is usable.
+constexpr size_t kLossPercentMax = 40;
 constexpr Duration kTimeoutMax = Duration::Seconds(1);
 
 }  // namespace
@@ -88,7 +90,6 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const Duration queue = std::max(round_trip - base, Duration::Micros(1));
   quickest_ = std::min(quickest_, round_trip);
   latest_ = round_trip;
-  queue_ = queue;
   if (queue > kShortQueue) is_starting_ = false;
 
   // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
@@ -98,20 +99,37 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const auto size_for = [&](Duration target) {
     return sent * (spread + target).micros() / (spread + queue).micros();
   };
-  const Duration long_queue = std::min(events_ > 1 ? kLongQueue : kLongQueueOfOne, queue_max_);
+  const Duration long_queue = events_ > 1 ? kLongQueue : kLongQueueOfOne;
   const int64_t size = std::min({std::max<int64_t>(size_for(base + kShortQueue), kModestSize),
                                  size_for(long_queue), sent * kGrowthMax});
   const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
   size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
+  CountLoss(reservation, 0);
 }
 
-// A full queue drops the end of a burst. Random loss rarely takes a third of it, and says nothing
-// about the link if there was no queue.
 void CongestionWindow::OnResponseMissed(const Reservation& reservation, size_t received) {
-  const size_t sent = reservation.fragments;
-  if (queue_ <= kShortQueue || received + 2 > sent || received * 3 > sent * 2) return;
-  queue_max_ = std::min(queue_max_, std::max(queue_, kShortQueue * 2));
-  size_ = std::max(size_ * received / sent, kSizeMin);
+  CountLoss(reservation, reservation.fragments - std::min(received, reservation.fragments));
+}
+
+// A short queue overflows before it delays anything. It drops the end of a burst, and so the
+// response too. Holes in a burst that got its response count as random loss or reordering.
+void CongestionWindow::CountLoss(const Reservation& reservation, size_t lost) {
+  if (reservation.order > round_.after) {
+    round_.sent += reservation.fragments;
+    round_.lost += lost;
+    round_.peak = std::max(round_.peak, reservation.in_transit);
+  }
+  if (round_.sent >= std::max(kModestSize, std::min(round_.peak, size_))) {
+    const Round round = std::exchange(round_, {.after = round_.after});
+    if (round.lost * 100 > round.sent * kLossPercentMax) {
+      const size_t tried = std::min(round.peak, size_max_);
+      size_max_ = std::max({tried * (round.sent - round.lost) / round.sent, tried / 4, kSizeMin});
+      round_.after = reservations_;
+    } else if (size_ >= size_max_) {
+      size_max_ += std::max<size_t>(size_max_ / 4, 1);
+    }
+  }
+  size_ = std::min(size_, size_max_);
 }
 
 void CongestionWindow::OnHaveAnswered(Duration round_trip) {

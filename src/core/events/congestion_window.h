@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
@@ -63,19 +64,28 @@ class CongestionWindow {
   Duration timeout() const;
 
  private:
+  // The outcome of about one window of fragments.
+  struct Round {
+    uint64_t after = 0;  // earlier reservations were made before the limit last fell
+    size_t sent = 0;
+    size_t lost = 0;
+    size_t peak = 0;  // the most that were in transit
+  };
+
   size_t room() const { return size_ - std::min(size_, in_transit_); }
   // The round trip without a queue.
   Duration BaseRoundTrip() const;
+  void CountLoss(const Reservation& reservation, size_t lost);
   void MeasureJitter(const Reservation& answered, Duration round_trip);
 
   size_t size_ = kFirstSize;
+  size_t size_max_ = std::numeric_limits<size_t>::max();  // a larger one has lost fragments
+  Round round_;
   size_t in_transit_ = 0;
   size_t events_ = 0;
   uint64_t reservations_ = 0;
-  uint64_t newest_answered_ = 0;          // the highest order with a response
-  bool is_starting_ = true;               // no response has shown a queue yet
-  Duration queue_;                        // that the latest fragments have met
-  Duration queue_max_ = Duration::Max();  // the link has dropped fragments beyond this one
+  uint64_t newest_answered_ = 0;  // the highest order with a response
+  bool is_starting_ = true;       // no response has shown a queue yet
   Duration jitter_;  // the most by which a response was slower than one that overtook it
   // Round trips:
   Duration probed_ = Duration::Max();

@@ -22,6 +22,13 @@ class CongestionWindowTest : public ::testing::Test {
   void RoundTripAtRate(int64_t fragment_micros) {
     RoundTrip(40 + static_cast<int64_t>(size()) * fragment_micros / 1'000);
   }
+  // The window grows to 64 fragments, and their response does not arrive.
+  void Overflow(size_t received) {
+    window_.SetProbedRoundTrip(Duration::Millis(40));
+    RoundTrip(40);
+    window_.Reserve(64, &reservation_);
+    window_.OnResponseMissed(reservation_, received);
+  }
 
   CongestionWindow window_;
   CongestionWindow::Reservation reservation_;
@@ -82,25 +89,25 @@ TEST_F(CongestionWindowTest, ShrinksToTwoFragmentsBehindTheQueueOfOtherSenders) 
   EXPECT_EQ(size(), 2u);
 }
 
-TEST_F(CongestionWindowTest, StaysWithinAShortQueueThatHasOverflowed) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  RoundTripAtRate(10'000);
-  ASSERT_EQ(size(), 22u);
-  window_.Reserve(22, &reservation_);
-  window_.OnResponseMissed(reservation_, 20);
-  EXPECT_EQ(size(), 22u) << "random loss";
-  window_.OnResponseMissed(reservation_, 10);
-  EXPECT_EQ(size(), 10u);
-  RoundTripAtRate(10'000);
-  EXPECT_EQ(size(), 8u);
+TEST_F(CongestionWindowTest, ShrinksToWhatAShortQueueHasDeliveredAndRecoversSlowly) {
+  Overflow(/*received=*/28);  // with the first 8, half of all
+  EXPECT_EQ(size(), 32u);
+  RoundTrip(40);
+  EXPECT_EQ(size(), 40u);
+  RoundTrip(40);
+  EXPECT_EQ(size(), 50u);
 }
 
-TEST_F(CongestionWindowTest, IgnoresLossWithoutAQueue) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  RoundTrip(40);
-  window_.Reserve(32, &reservation_);
-  window_.OnResponseMissed(reservation_, 0);
+TEST_F(CongestionWindowTest, IgnoresRandomLoss) {
+  Overflow(/*received=*/48);
   EXPECT_EQ(size(), 64u);
+}
+
+TEST_F(CongestionWindowTest, AnOutageLeavesAQuarterOfTheWindow) {
+  Overflow(/*received=*/0);
+  EXPECT_EQ(size(), 16u);
+  window_.OnResponseMissed(reservation_, 0);
+  EXPECT_EQ(size(), 16u) << "sent before the window shrank";
 }
 
 TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
