@@ -28,15 +28,16 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     return config;
   }
 
-  // The last `remote` hosts are behind a link with a round trip of 40 ms.
-  void Start(int hosts, int remote, Site site, const LinkRate& rate) {
+  // The last `remote` hosts are behind a link with this rate and round trip.
+  void Start(int hosts, int remote, Site site, const LinkRate& rate,
+             Duration round_trip = Duration::Millis(40)) {
     for (int host = 0; host < hosts; ++host) {
       cluster_.AddHost("n" + std::to_string(host + 1));
       const int zone = host < hosts - remote ? 0 : 1;
       cluster_.network().SetZone(host, zone);
       if (site == Site::kZone) cluster_.PlaceInZone(host, zone);
     }
-    cluster_.network().SetLinks(Duration::Millis(20), rate);
+    cluster_.network().SetLinks(round_trip / 2, rate);
     cluster_.StartTogether();
     cluster_.RunFor(Duration::Seconds(20));
   }
@@ -110,6 +111,12 @@ TEST_P(CongestionTest, ACatchUpOnAFastLinkDoesNotSlowTheNextBurst) {
   cluster_.faults().Restart(1, {});
   ASSERT_TRUE(cluster_.RunUntil([&] { return audience_.IsAtTheEnd(); }, Duration::Seconds(30)));
   EXPECT_LE(Deliver(0, 5'000, 200), before);
+}
+
+TEST_P(CongestionTest, LongEventsDoNotSlowTheNextBurstToADistantMember) {
+  Start(12, 3, Site::kUntagged, {}, Duration::Millis(80));
+  Deliver(0, 80, 5'000);
+  EXPECT_LE(Deliver(0, 2'000, 100), 500);
 }
 
 TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {

@@ -146,10 +146,11 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const bool is_latest = answered == flight->tries;
   const Duration round_trip = flight->RoundTripOf(answered, turn_.now);
   if (is_latest) flight->quickest = std::min(flight->quickest, round_trip);
-  // One slow or distant member must not raise the hop time of all near ones.
-  const bool is_outlier =
-      flight->is_distant() ||
-      (flight->is_paced && !mailer_.IsFar(source.sender) && round_trip > mailer_.hop_time());
+  // A single event to a slow or distant member must not raise the hop time of all near ones. A
+  // burst must, or their many responses would lower it until the next bundles time out.
+  const bool is_single = flight->is_paced && flights_.size() <= kParts;
+  const bool is_outlier = flight->is_distant() || (is_single && !mailer_.IsFar(source.sender) &&
+                                                   round_trip > mailer_.hop_time());
   if ((is_latest || answered == 1) && !is_outlier)
     mailer_.AddRoundTripTo(source.sender, round_trip);
   if (flight->is_paced && source.sender == flight->first_to) pacing_.OnAnswer(*flight, answer);
