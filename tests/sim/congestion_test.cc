@@ -119,6 +119,13 @@ TEST_P(CongestionTest, LongEventsDoNotSlowTheNextBurstToADistantMember) {
   EXPECT_LE(Deliver(0, 2'000, 100), 500);
 }
 
+// The responses of the near members keep the hop time short.
+TEST_P(CongestionTest, BundlesWaitForTheRoundTripOfADistantMember) {
+  Start(5, 2, Site::kUntagged, {}, Duration::Millis(150));
+  for (int i = 0; i < 5; ++i) Deliver(0, 1, 30'000);
+  EXPECT_LE(Deliver(0, 2'000, 100), 1'000);
+}
+
 TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   Start(8, 4, Site::kZone, {});
   cluster_.network().SetLinks(Duration::Millis(200));

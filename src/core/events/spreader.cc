@@ -351,8 +351,13 @@ void Spreader::OnSilence(uint32_t number) {
 
 Duration Spreader::TimeoutOf(const Flight& flight) const {
   const Duration hop_time = mailer_.HopTimeTo(flight.to);
-  if (!flight.is_paced)
-    return flight.is_distant() ? std::max(hop_time, DistantTimeout(flight)) : hop_time;
+  if (!flight.is_paced && flight.is_distant()) return std::max(hop_time, DistantTimeout(flight));
+  // Near members of the same zone keep the hop time below the round trip of a distant one.
+  if (IsBundle(*flight.event) && !roster_.IsWide(flight.range)) {
+    if (const MemberView* const to = view_.Find(flight.to))
+      return std::max(hop_time, SmoothedRtt(*to) + SmoothedRtt(*to) / 8);
+  }
+  if (!flight.is_paced) return hop_time;
   // Any member of a wide range may do, so a slow one is not worth waiting for.
   if (!flight.has_spoken && roster_.IsWide(flight.range)) return hop_time;
   const int doublings = flight.is_distant() ? std::max<int>(flight.tries - kQuickTries, 0) : 0;
