@@ -95,6 +95,13 @@ TEST_P(CongestionTest, PullsDoNotLetTheNextBurstOverflowTheLinkAgain) {
   EXPECT_LT(cluster_.network().counts().tail_drops - drops, drops / 2);
 }
 
+// One copy of the small events needs 0.9 s, and the sender has to send two.
+TEST_P(CongestionTest, LongEventsDoNotLetTheNextBundlesOverflowTheLink) {
+  Start(3, 1, Site::kUntagged, {250'000, 25'000});
+  Deliver(2, 30, 30'000);
+  EXPECT_LE(Deliver(2, 2'000, 100), 2'500);
+}
+
 // The burst has about 1,000 fragments, and the queue holds 11.
 TEST_P(CongestionTest, AShortQueueDropsFewerFragmentsThanItDelivers) {
   Start(2, 1, Site::kUntagged, {375'000, 11'250});

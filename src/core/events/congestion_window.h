@@ -47,6 +47,10 @@ class CongestionWindow {
 
   // Whether responses have shown that the link is not slow.
   bool is_fast() const { return size_ >= kModestSize; }
+  // Whether a queue or loss has shown that the link has no room for this many fragments.
+  bool HoldsLessThan(size_t fragments) const {
+    return (is_starting_ ? size_max_ : size_) < fragments;
+  }
   // The shortest round trip of any kind. Duration::Max(): there was none.
   Duration quickest() const { return std::min(probed_, quickest_); }
   // The fragments that an event may start with, after its Have took this round trip. `has_begun`:

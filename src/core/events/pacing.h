@@ -52,7 +52,9 @@ class Pacing {
   Duration TimeoutOf(const Flight& flight) const;
 
   // ---- Links ----
-  bool IsFast(const HostId& member) { return WindowOf(member).is_fast(); }
+  bool HoldsLessThan(const HostId& member, size_t fragments) {
+    return WindowOf(member).HoldsLessThan(fragments);
+  }
   bool IsCongested(const HostId& member, Duration round_trip);
   bool IsMuchFaster(const HostId& member, const HostId& than);
   // For a far member that was never probed, that of its zone. Zero: unknown.

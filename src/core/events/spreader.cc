@@ -262,8 +262,13 @@ bool Spreader::CompetesWithTree(const Flight& flight, uint32_t answered) const {
 }
 
 void Spreader::AdaptWindow(const Flight& flight, const HostId& from, uint32_t answered) {
-  // A slow member pulls what a burst has lost. That must not let the next burst overflow its link.
-  if (flight.is_paced && flight.is_direct() && !pacing_.IsFast(flight.first_to)) return;
+  // On a slow link, long events leave most of this window unused. If their responses opened it, the
+  // next bundles would overflow the link.
+  if (flight.is_paced && load_ * 2 < window_ &&
+      pacing_.HoldsLessThan(flight.first_to, kBundlesToOne * kBundleFragments)) {
+    if (window_ > kWindowCalm) window_ = std::max(window_ - kWindowStep, kWindowCalm);
+    return;
+  }
   if (IsBundle(*flight.event) && answered <= flight.tries) {
     const Duration round_trip = turn_.now - flight.began;
     Duration& quickest = quickest_[mailer_.IsFar(from) ? 1 : 0];
