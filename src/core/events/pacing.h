@@ -52,6 +52,7 @@ class Pacing {
   Duration TimeoutOf(const Flight& flight) const;
 
   // ---- Links ----
+  bool IsFast(const HostId& member) { return WindowOf(member).is_fast(); }
   bool HoldsLessThan(const HostId& member, size_t fragments) {
     return WindowOf(member).HoldsLessThan(fragments);
   }

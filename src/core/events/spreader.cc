@@ -269,6 +269,8 @@ void Spreader::AdaptWindow(const Flight& flight, const HostId& from, uint32_t an
     if (window_ > kWindowCalm) window_ = std::max(window_ - kWindowStep, kWindowCalm);
     return;
   }
+  // A pull fetches one event at a time, so it may never build the queue that shows a slow link.
+  if (flight.is_paced && flight.is_direct() && !pacing_.IsFast(flight.first_to)) return;
   if (IsBundle(*flight.event) && answered <= flight.tries) {
     const Duration round_trip = turn_.now - flight.began;
     Duration& quickest = quickest_[mailer_.IsFar(from) ? 1 : 0];
