@@ -148,7 +148,7 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   if (is_latest) flight->quickest = std::min(flight->quickest, round_trip);
   // A single event to a slow or distant member must not raise the hop time of all near ones. A
   // burst must, or their many responses would lower it until the next bundles time out.
-  const bool is_single = flight->is_paced && flights_.size() <= kParts;
+  const bool is_single = flight->is_paced && flights_.size() <= kParts && pacing_.backlog().empty();
   const bool is_outlier = flight->is_distant() || (is_single && !mailer_.IsFar(source.sender) &&
                                                    round_trip > mailer_.hop_time());
   if ((is_latest || answered == 1) && !is_outlier)
