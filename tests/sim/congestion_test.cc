@@ -133,6 +133,13 @@ TEST_P(CongestionTest, BundlesWaitForTheRoundTripOfADistantMember) {
   EXPECT_LE(Deliver(0, 2'000, 100), 1'000);
 }
 
+TEST_P(CongestionTest, ACrashedDistantMemberDoesNotStallABurst) {
+  Start(8, 1, Site::kUntagged, {}, Duration::Millis(150));
+  Deliver(0, 30, 8'000);
+  cluster_.faults().Crash(7);
+  EXPECT_LE(Deliver(0, 5'000, 100), 600);
+}
+
 TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   Start(8, 4, Site::kZone, {});
   cluster_.network().SetLinks(Duration::Millis(200));

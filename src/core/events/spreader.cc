@@ -359,8 +359,10 @@ void Spreader::OnSilence(uint32_t number) {
 Duration Spreader::TimeoutOf(const Flight& flight) const {
   const Duration hop_time = mailer_.HopTimeTo(flight.to);
   if (!flight.is_paced && flight.is_distant()) return std::max(hop_time, DistantTimeout(flight));
-  // Near members of the same zone keep the hop time below the round trip of a distant one.
-  if (IsBundle(*flight.event) && !roster_.IsWide(flight.range)) {
+  // Near members of the same zone keep the hop time below the round trip of a distant one. Only the
+  // first try waits for it, or a crashed member would stall the sender.
+  if (IsBundle(*flight.event) && flight.tries == 1 && !IsSilent(flight.to) &&
+      !roster_.IsWide(flight.range)) {
     if (const MemberView* const to = view_.Find(flight.to))
       return std::max(hop_time, SmoothedRtt(*to) + SmoothedRtt(*to) / 8);
   }
