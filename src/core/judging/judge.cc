@@ -6,6 +6,7 @@
 
 #include "src/base/check.h"
 #include "src/core/common/ablation.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/seeded_bug.h"
 
 // How suspicions begin, last and end.
@@ -537,7 +538,11 @@ void Judge::OnVote(const Source& source, const wire::Packet& vote) {
   // The accuser has not acted, or the agent has no time for a restart. Only votes were missing.
   const Duration tolerance = ToleranceOf(vote.target);
   const Duration grace = suspicion->path_proven ? RestartGraceOf(vote.target) : tolerance;
-  const bool is_over = grace < tolerance || (suspicion->witness && !suspicion->accuser);
+  // A ping from the member shows that the outage began later for us than for the accuser.
+  const PeerCells::Peer* const peer = FindBy(peers_.all(), &PeerCells::Peer::id, vote.target);
+  const bool has_pinged = peer != nullptr && peer->heard_at > suspicion->began;
+  const bool is_over =
+      grace < tolerance || (suspicion->witness && !suspicion->accuser && !has_pinged);
   if (is_over && !suspicion->looking && DoVotesAllowVerdict(*suspicion)) {
     const TimePoint end = suspicion->began + grace;
     if (end < suspicion->window_end) {

@@ -350,6 +350,20 @@ TEST_F(JudgeOfStrangersTest, AWitnessJudgesSooner) {
   ExpectVerdictAfter(tolerance_);
 }
 
+// Only the accuser had lost contact, and the member crashed a second later.
+TEST_F(JudgeOfStrangersTest, AWitnessThatWasPingedDuringTheOutageWaitsForItsOwnTolerance) {
+  const wire::ViewCell cell = h_.view.table().view_cell();
+  h_.peers.Note(h_.turn.now, IdOf(subject_), cell, cell);
+  wire::Update claim = Short(subject_, kFirst, State::kSuspect);
+  claim.elapsed_ms = 1000;
+  h_.Merge(claim);
+  h_.judge.Witness(h_.Unanswered(subject_));
+  h_.Run(tolerance_ - Duration::Millis(1));
+  EXPECT_EQ(h_.StateOf(subject_), State::kSuspect);
+  h_.Run(Duration::Seconds(2));
+  EXPECT_EQ(h_.StateOf(subject_), State::kFailed);
+}
+
 TEST_F(JudgeOfStrangersTest, AfterAResponseAWitnessCountsFromItsNextFailedProbe) {
   HearSuspicion();
   h_.judge.OnAnswer(IdOf(subject_));
