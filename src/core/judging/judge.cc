@@ -183,9 +183,11 @@ void Judge::Witness(const Flight& flight) {
   const TimePoint window_end = began + std::min(tolerance * 2, tolerance + kWitnessLag);
   Suspicion* open = suspicions_.Find(flight.target);
   // Only the accuser probes continuously. The member may have been responsive until this probe.
-  if (open != nullptr && !open->accuser && open->began < began &&
-      std::exchange(open->has_responded, false)) {
-    BeginSilenceAnew(*open, began);
+  if (open != nullptr && !open->accuser && open->began < began) {
+    // A member that sends but receives nothing keeps pinging, so pings count only once.
+    const PeerCells::Peer* const peer = FindBy(peers_.all(), &PeerCells::Peer::id, flight.target);
+    const bool has_pinged = !open->witness && peer != nullptr && peer->heard_at > open->began;
+    if (std::exchange(open->has_responded, false) || has_pinged) BeginSilenceAnew(*open, began);
   }
   if (open == nullptr) {
     open = &suspicions_.Open(turn_.now, flight.target, false, began, window_end);
@@ -538,11 +540,7 @@ void Judge::OnVote(const Source& source, const wire::Packet& vote) {
   // The accuser has not acted, or the agent has no time for a restart. Only votes were missing.
   const Duration tolerance = ToleranceOf(vote.target);
   const Duration grace = suspicion->path_proven ? RestartGraceOf(vote.target) : tolerance;
-  // A ping from the member shows that the outage began later for us than for the accuser.
-  const PeerCells::Peer* const peer = FindBy(peers_.all(), &PeerCells::Peer::id, vote.target);
-  const bool has_pinged = peer != nullptr && peer->heard_at > suspicion->began;
-  const bool is_over =
-      grace < tolerance || (suspicion->witness && !suspicion->accuser && !has_pinged);
+  const bool is_over = grace < tolerance || (suspicion->witness && !suspicion->accuser);
   if (is_over && !suspicion->looking && DoVotesAllowVerdict(*suspicion)) {
     const TimePoint end = suspicion->began + grace;
     if (end < suspicion->window_end) {

@@ -358,10 +358,17 @@ TEST_F(JudgeOfStrangersTest, AWitnessThatWasPingedDuringTheOutageWaitsForItsOwnT
   claim.elapsed_ms = 1000;
   h_.Merge(claim);
   h_.judge.Witness(h_.Unanswered(subject_));
-  h_.Run(tolerance_ - Duration::Millis(1));
-  EXPECT_EQ(h_.StateOf(subject_), State::kSuspect);
-  h_.Run(Duration::Seconds(2));
-  EXPECT_EQ(h_.StateOf(subject_), State::kFailed);
+  ExpectVerdictAfter(tolerance_);
+}
+
+TEST_F(JudgeOfStrangersTest, PingsOfAMemberThatReceivesNothingDoNotDelayAWitness) {
+  HearSuspicion();
+  h_.judge.Witness(h_.Unanswered(subject_));
+  h_.Run(Duration::Seconds(1));
+  const wire::ViewCell cell = h_.view.table().view_cell();
+  h_.peers.Note(h_.turn.now, IdOf(subject_), cell, cell);
+  h_.judge.Witness(h_.Unanswered(subject_));
+  ExpectVerdictAfter(tolerance_ - Duration::Seconds(1));
 }
 
 TEST_F(JudgeOfStrangersTest, AfterAResponseAWitnessCountsFromItsNextFailedProbe) {
