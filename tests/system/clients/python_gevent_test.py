@@ -3,6 +3,10 @@
 from tests.system.clients import python_programs
 from tests.system.clients.python_programs import DEBIAN_PYTHON, GEVENT, SERVER_PYTHON
 
+# gevent handles SIGCHLD only after its first fork. If that child has already exited, os.waitpid()
+# hangs, also without Muster.
+GEVENT_WITH_WAITPID = GEVENT + "; import gevent; gevent.get_hub().loop.install_sigchld()"
+
 
 class PythonGeventTest(python_programs.ProgramTest):
     def test_python_gevent_cancels_despite_a_closed_socket(self):
@@ -33,7 +37,7 @@ class PythonGeventTest(python_programs.ProgramTest):
                     muster.send("a", text)
             until(lambda: "2" in events)
             assert (events, warnings) == (["1", "2"], []), (events, warnings)
-        """, first=GEVENT, python=SERVER_PYTHON)
+        """, first=GEVENT_WITH_WAITPID, python=SERVER_PYTHON)
 
     def test_python_gevent_warns_if_a_registration_cannot_run(self):
         self.execute("""
@@ -56,7 +60,7 @@ class PythonGeventTest(python_programs.ProgramTest):
             else:
                 until(lambda: events)
                 assert isinstance(events[0], Gap)
-        """, first=GEVENT, python=SERVER_PYTHON)
+        """, first=GEVENT_WITH_WAITPID, python=SERVER_PYTHON)
 
     def test_python_gevent_child_waits_only_if_its_list_may_be_stale(self):
         self.execute(f"agent = {self.host.agent.pid}", """
@@ -95,7 +99,7 @@ class PythonGeventTest(python_programs.ProgramTest):
             limits.REFRESH_TIMEOUT = 0.01
             check_child(1, is_frozen=True)
             muster.close()
-        """, first=GEVENT, python=SERVER_PYTHON)
+        """, first=GEVENT_WITH_WAITPID, python=SERVER_PYTHON)
 
     def test_python_gevent_resources_move_between_native_threads(self):
         program = """
