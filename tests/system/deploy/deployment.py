@@ -138,8 +138,17 @@ class Balancer:
               addresses)
         until(lambda: set(re.findall(pattern, read(self.host.directory / "web.servers"))),
               addresses)
-        until(lambda: {post(self.host, 80)[:2] for _ in range(6)},
-              {(200, each) for each in addresses})
+        until(self._sample, {(200, each) for each in addresses})
+
+    def _sample(self):
+        """Some responses, or None during a reload, when an old worker may have sent them."""
+        workers = self._workers()
+        responses = {post(self.host, 80)[:2] for _ in range(6)}
+        return responses if len(workers) == 1 and workers == self._workers() else None
+
+    def _workers(self):
+        master = read(self.host.directory / "nginx.pid").strip()
+        return read(f"/proc/{master}/task/{master}/children").split()
 
     @contextlib.contextmanager
     def load(self, in_progress=0):
