@@ -140,6 +140,34 @@ TEST_P(CongestionTest, ACrashedDistantMemberDoesNotStallABurst) {
   EXPECT_LE(Deliver(0, 5'000, 100), 600);
 }
 
+TEST_P(CongestionTest, ASingleLongEventDoesNotSlowALaterBurstToADistantMember) {
+  Start(4, 1, Site::kUntagged, {}, Duration::Millis(150));
+  Deliver(0, 1, 60'000);
+  for (int event = 0; event < 30; ++event) Deliver(0, 1, 100);
+  EXPECT_LE(Deliver(0, 5'000, 100), 1'500);
+}
+
+TEST_P(CongestionTest, ADistantMemberDoesNotDelayARetransmissionToANearOne) {
+  Start(4, 1, Site::kUntagged, {}, Duration::Millis(150));
+  Deliver(0, 200, 5'000);
+  cluster_.network().SetHostLoss(1, 0, 1'000'000);
+  cluster_.bursts().Send(0, audience_.Next(0, 1));
+  cluster_.RunFor(Duration::Millis(5));
+  ASSERT_EQ(audience_.seen(1, 0).events, 200u);
+  ASSERT_EQ(audience_.seen(2, 0).events, 201u);
+  cluster_.network().SetHostLoss(1, 0, 0);
+  cluster_.RunFor(Duration::Millis(25));
+  EXPECT_EQ(audience_.seen(1, 0).events, 201u);
+}
+
+// The member is marked failed after more than 4 s.
+TEST_P(CongestionTest, ABurstToADistantMemberDoesNotWaitUntilACrashedNearOneHasFailed) {
+  Start(4, 1, Site::kUntagged, {}, Duration::Millis(150));
+  Deliver(0, 200, 5'000);
+  cluster_.faults().Crash(1);
+  EXPECT_LE(Deliver(0, 5'000, 100), 4'000);
+}
+
 TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   Start(8, 4, Site::kZone, {});
   cluster_.network().SetLinks(Duration::Millis(200));

@@ -12,7 +12,7 @@
 namespace muster::core::events {
 namespace {
 
-// Far answers take a steady time, so the estimate would leave no room for a queue.
+// If responses take a steady time, the estimate alone leaves no room for a queue.
 Duration HopTimeOf(const MemberView& times) {
   return AckTimeout(times, Duration(), Mailer::kPatienceMax) + Mailer::kPatienceMin;
 }
@@ -79,6 +79,19 @@ Duration Mailer::HopTimeTo(const HostId& member) {
 void Mailer::AddRoundTripTo(const HostId& member, Duration round_trip) {
   const uint64_t zone = FarZoneOf(member);
   zone == 0 ? AddRoundTrip(round_trip) : AddRttSample(round_trip, &TimesOf(zone));
+  if (zone == 0 && SmoothedRttOf(member) <= kNearMax) AddRttSample(round_trip, &near_times_);
+}
+
+Duration Mailer::TimeoutTo(const HostId& member) {
+  const Duration hop_time = HopTimeTo(member);
+  const Duration probed = SmoothedRttOf(member);
+  const bool is_near = probed != Duration() && probed <= kNearMax && !IsFar(member);
+  return is_near ? std::min(hop_time, HopTimeOf(near_times_)) : hop_time;
+}
+
+Duration Mailer::SmoothedRttOf(const HostId& member) const {
+  const MemberView* const found = view_.Find(member);
+  return found == nullptr ? Duration() : SmoothedRtt(*found);
 }
 
 Duration Mailer::LongestHopTime() {

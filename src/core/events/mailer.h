@@ -21,6 +21,9 @@ namespace muster::core::events {
 // Sends messages to the events guests of other members, and events in fragments.
 class Mailer : public GuestMailer {
  public:
+  // The longest round trip of a *near* member.
+  static constexpr Duration kNearMax = Duration::Millis(20);
+
   Mailer(Turn* turn, const View& view, uint8_t part)
       : GuestMailer(turn, view, part), turn_(*turn), view_(view) {}
 
@@ -44,6 +47,8 @@ class Mailer : public GuestMailer {
   Duration HopTimeTo(const HostId& member);
   void AddRoundTripTo(const HostId& member, Duration round_trip);
   Duration LongestHopTime();
+  // As HopTimeTo(), but distant members of the own zone do not raise it for a near one.
+  Duration TimeoutTo(const HostId& member);
 
  private:
   struct Link {
@@ -52,10 +57,13 @@ class Mailer : public GuestMailer {
   };
   uint64_t FarZoneOf(const HostId& member) const;  // 0: it is near, or unknown
   MemberView& TimesOf(uint64_t zone);
+  Duration SmoothedRttOf(const HostId& member) const;  // of its probes; zero: unknown
 
   Turn& turn_;
   const View& view_;
   std::vector<Link> links_;
+  // The round trips in the own zone, without those of members whose probes exceed kNearMax.
+  MemberView near_times_ = {};
   std::string frame_;     // reused: the content of an event without its payload
   std::string fragment_;  // reused
 };

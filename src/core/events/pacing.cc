@@ -16,8 +16,9 @@ namespace muster::core::events {
 // faster peer.
 bool Pacing::AdmitUnpaced(Flight* flight) {
   CongestionWindow& window = WindowOf(flight->to);
-  const bool is_near =
-      !mailer_.IsFar(flight->to) && std::min(window.quickest(), mailer_.hop_time()) <= kNearMax;
+  // The announcement costs a round trip, which is cheap only for a near member.
+  const bool is_near = !mailer_.IsFar(flight->to) &&
+                       std::min(window.quickest(), mailer_.hop_time()) <= Mailer::kNearMax;
   if (flight->event->sender != turn_.identity.id || window.events() > 0 || !is_near ||
       flight->usual_burst() != Flight::kFirstBurst)
     return false;
@@ -62,7 +63,7 @@ void Pacing::Prepare(Flight* flight, bool is_silent) {
   // Many members can forward to the same one, so each of them tests an unknown link first.
   const CongestionWindow& window = WindowOf(flight->to);
   if (flight->event->sender != turn_.identity.id && !window.is_fast() &&
-      window.quickest() > kNearMax)
+      window.quickest() > Mailer::kNearMax)
     flight->is_known = true;
   // A Have reserves room for the fragments that follow it, but not at a silent member, which would
   // then stop the sender.

@@ -20,9 +20,6 @@ namespace muster::core::events {
 // It sends nothing. BURSTS.md has the rules.
 class Pacing {
  public:
-  // Up to this round trip, an additional one is a small price for testing the link.
-  static constexpr Duration kNearMax = Duration::Millis(20);
-
   Pacing(const Turn& turn, const View& view, Mailer* mailer)
       : turn_(turn), view_(view), mailer_(*mailer) {}
 

@@ -146,12 +146,7 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const bool is_latest = answered == flight->tries;
   const Duration round_trip = flight->RoundTripOf(answered, turn_.now);
   if (is_latest) flight->quickest = std::min(flight->quickest, round_trip);
-  // A single event to a slow or distant member must not raise the hop time of all near ones. A
-  // burst must, or their many responses would lower it until the next bundles time out.
-  const bool is_single = flight->is_paced && flights_.size() <= kParts && pacing_.backlog().empty();
-  const bool is_outlier = flight->is_distant() || (is_single && !mailer_.IsFar(source.sender) &&
-                                                   round_trip > mailer_.hop_time());
-  if ((is_latest || answered == 1) && !is_outlier)
+  if ((is_latest || answered == 1) && !flight->is_distant())
     mailer_.AddRoundTripTo(source.sender, round_trip);
   if (flight->is_paced && source.sender == flight->first_to) pacing_.OnAnswer(*flight, answer);
   const HostId first_to = flight->first_to;
@@ -357,7 +352,7 @@ void Spreader::OnSilence(uint32_t number) {
 }
 
 Duration Spreader::TimeoutOf(const Flight& flight) const {
-  const Duration hop_time = mailer_.HopTimeTo(flight.to);
+  const Duration hop_time = mailer_.TimeoutTo(flight.to);
   if (!flight.is_paced && flight.is_distant()) return std::max(hop_time, DistantTimeout(flight));
   // Near members of the same zone keep the hop time below the round trip of a distant one. Only the
   // first try waits for it, or a crashed member would stall the sender.
