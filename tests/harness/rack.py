@@ -125,8 +125,9 @@ class Host(agents.AgentHost):
             return False
         if not read(f"/proc/{self.agent.pid}/comm").startswith("muster"):
             return False
-        self.agent.terminate()
+        # A later SIGCONT could discard the SIGSTOP that LeakSanitizer waits for at exit.
         self.agent.send_signal(signal.SIGCONT)
+        self.agent.terminate()
         return True
 
     def reinstall(self):
