@@ -83,16 +83,21 @@ class DataFolder : public testing::Test {
     EXPECT_EQ(result.exit_code, 0) << result.err;
     return result.out;
   }
-  // Starts n2 twice without --join. Each start must be a later one for n1.
+  size_t RestartsAtPeer() { return CountOf(cluster_[0].Log(), "event=member.restarted"); }
+  // Starts n2 twice without --join. Each start must be a later one for n1. An epoch that cannot be
+  // saved is random, so two starts can have the same one.
   void StartTwice(const std::string& error) {
     for (int start = 1; start <= 2; ++start) {
       SCOPED_TRACE(start);
       const Incarnation before = AtPeer();
+      const size_t restarts = RestartsAtPeer();
       cluster_[1].Kill();
       ASSERT_OK(cluster_.StartAgent(1, /*with_join=*/false));
-      EXPECT_TRUE(
-          WaitUntil(kTestDeadline,
-                    [&] { return AtPeer() > before && cluster_[0].StatusOf("n2") == "alive"; }))
+      const auto is_restarted = [&] {
+        return RestartsAtPeer() > restarts && AtPeer() >= before &&
+               cluster_[0].StatusOf("n2") == "alive";
+      };
+      EXPECT_TRUE(WaitUntil(kTestDeadline, is_restarted))
           << before.epoch() << " " << cluster_.Describe();
       const std::string status = Status();
       EXPECT_NE(status.find("\nData directory  failing for "), std::string::npos) << status;
