@@ -51,22 +51,6 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
     return millis;
   }
-  // Host 0 sends 400 kB/s for 10 s, and the round trip changes after 2 s. Returns the milliseconds
-  // by which the last event is late.
-  int64_t StreamWhileTheRouteChanges(Duration round_trip) {
-    const TimePoint end = cluster_.now() + Duration::Seconds(10);
-    for (int event = 0; event < 500; ++event) {
-      if (event == 100) cluster_.network().SetLinks(round_trip / 2);
-      if (!cluster_.RunUntil([&] { return cluster_.bursts().unsent(0) == 0; },
-                             Duration::Seconds(30)))
-        return Duration::Max().millis();
-      cluster_.bursts().Send(0, audience_.Next(0, 1, 8'000));
-      cluster_.RunFor(Duration::Millis(20));
-    }
-    cluster_.RunUntil([&] { return audience_.IsAtTheEnd(); }, Duration::Seconds(60));
-    EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
-    return (cluster_.now() - end).millis();
-  }
   uint64_t Suspicions() const {
     uint64_t suspicions = 0;
     for (int host = 0; host < static_cast<int>(cluster_.size()); ++host)
@@ -188,23 +172,6 @@ TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   Start(8, 4, Site::kZone, {});
   cluster_.network().SetLinks(Duration::Millis(200));
   EXPECT_LE(Deliver(0, 30, 30'000), 5'000);
-}
-
-TEST_P(CongestionTest, AStreamAdaptsToAMuchLongerRoute) {
-  Start(2, 1, Site::kUntagged, {});
-  EXPECT_LE(StreamWhileTheRouteChanges(Duration::Millis(300)), 4'000);
-}
-
-// This delay keeps the window at 32 fragments.
-TEST_P(CongestionTest, AStreamAdaptsToASlightlyLongerRoute) {
-  Start(2, 1, Site::kUntagged, {});
-  EXPECT_LE(StreamWhileTheRouteChanges(Duration::Millis(145)), 4'000);
-}
-
-// The additional delay equals the longest queue that a window aims at.
-TEST_P(CongestionTest, AStreamToADistantZoneAdaptsToALongerRoute) {
-  Start(3, 1, Site::kZone, {}, Duration::Millis(150));
-  EXPECT_LE(StreamWhileTheRouteChanges(Duration::Millis(349)), 4'000);
 }
 
 // The probes have only seen the quiet network.

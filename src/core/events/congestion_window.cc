@@ -21,12 +21,6 @@ constexpr Duration kProbedExcessMax = Duration::Millis(100);
 constexpr Duration kUnprobedMax = Duration::Millis(60);
 // Round trips that differ by less have met no queue. On a slow link, one fragment takes longer.
 constexpr Duration kSteady = Duration::Millis(10);
-// A stall that lasts this long counts as a longer route. The cause may be a shared queue after all,
-// so the route plus the longest queue must stay well below the timeout of a probe.
-constexpr Duration kStallMax = Duration::Seconds(1);
-constexpr Duration kRouteMax = Duration::Millis(400);
-// A window hardly grows if its queue is this close to kLongQueue.
-constexpr Duration kAlmostLongQueue = Duration::Millis(150);
 // Random loss stays below this on any link that is usable.
 constexpr size_t kLossPercentMax = 40;
 constexpr Duration kTimeoutMax = Duration::Seconds(1);
@@ -75,7 +69,7 @@ Duration CongestionWindow::BaseRoundTrip() const {
   const Duration usual = probed_ == Duration::Max()
                              ? std::min(quickest_, kUnprobedMax)
                              : std::min(probed_, quickest_ + kProbedExcessMax);
-  return std::max({usual, route_, jitter_ > kSteady ? quickest_ + jitter_ : Duration()});
+  return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
 }
 
 // A queue keeps its packets in order, so it cannot be the reason why a response was overtaken.
@@ -88,27 +82,7 @@ void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round
   }
 }
 
-// A stream of events keeps a window in use, so its shortest round trips can become obsolete. Its
-// own queue would keep the link busy, and so the rate at its best. A delay at a lower rate *stalls*
-// the window, as does one at kModestSize, which says nothing about the link.
-void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_trip,
-                                   bool is_delayed, TimePoint now) {
-  route_ = std::min(route_, round_trip + kProbedExcessMax);
-  const Duration pace = round_trip / static_cast<int64_t>(std::max<size_t>(answered.in_transit, 1));
-  best_pace_ = std::min(best_pace_, pace);
-  if (!is_delayed || (pace * 2 <= best_pace_ * 3 && size_ != kModestSize)) {
-    stalled_since_ = TimePoint::Never();
-  } else if (stalled_since_ == TimePoint::Never()) {
-    stalled_since_ = now;
-  } else if (now - stalled_since_ >= kStallMax) {
-    route_ = std::min(round_trip, kRouteMax);
-    best_pace_ = Duration::Max();
-    stalled_since_ = TimePoint::Never();
-  }
-}
-
-void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip,
-                                           TimePoint now) {
+void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip) {
   MeasureJitter(reservation, round_trip);
   // The route can have become longer than the probes say.
   const bool is_steady = round_trip - kSteady < quickest_ && quickest_ < round_trip + kSteady;
@@ -131,8 +105,6 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
   size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
   CountLoss(reservation, 0);
-  const bool is_delayed = queue > std::min(base + kShortQueue, kAlmostLongQueue);
-  FollowRoute(reservation, round_trip, is_delayed, now);
 }
 
 void CongestionWindow::OnResponseMissed(const Reservation& reservation, size_t received) {

@@ -60,7 +60,7 @@ class CongestionWindow {
   bool IsCongested(Duration round_trip) const;
   bool IsMuchFasterThan(const CongestionWindow& other) const;
 
-  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip, TimePoint now);
+  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip);
   // Those fragments got no response, and a later Have has shown how many of them arrived.
   void OnResponseMissed(const Reservation& reservation, size_t received);
   void OnHaveAnswered(Duration round_trip);
@@ -81,8 +81,6 @@ class CongestionWindow {
   Duration BaseRoundTrip() const;
   void CountLoss(const Reservation& reservation, size_t lost);
   void MeasureJitter(const Reservation& answered, Duration round_trip);
-  void FollowRoute(const Reservation& answered, Duration round_trip, bool is_delayed,
-                   TimePoint now);
 
   size_t size_ = kFirstSize;
   size_t size_max_ = std::numeric_limits<size_t>::max();  // a larger one has lost fragments
@@ -93,14 +91,11 @@ class CongestionWindow {
   uint64_t newest_answered_ = 0;  // the highest order with a response
   bool is_starting_ = true;       // no response has shown a queue yet
   Duration jitter_;  // the most by which a response was slower than one that overtook it
-  Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
-  TimePoint stalled_since_ = TimePoint::Never();
   // Round trips:
   Duration probed_ = Duration::Max();
   Duration quickest_ = Duration::Max();
   Duration latest_;
   Duration of_newest_answered_;
-  Duration route_;  // after a stall that lasted
 };
 
 // The windows of the members that have recently been sent a long event.

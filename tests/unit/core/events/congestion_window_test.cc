@@ -16,8 +16,7 @@ class CongestionWindowTest : public ::testing::Test {
   // Fills the window. The response arrives after `millis`.
   void RoundTrip(int64_t millis) {
     window_.Reserve(size(), &reservation_);
-    now_ = now_ + Duration::Millis(millis);
-    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis), now_);
+    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis));
   }
   // The same on a link with a round trip of 40 ms, where a fragment takes `fragment_micros`.
   void RoundTripAtRate(int64_t fragment_micros) {
@@ -33,7 +32,6 @@ class CongestionWindowTest : public ::testing::Test {
 
   CongestionWindow window_;
   CongestionWindow::Reservation reservation_;
-  TimePoint now_;
 };
 
 TEST_F(CongestionWindowTest, GrowsEightfoldInEachRoundTripWithoutAQueue) {
@@ -62,8 +60,8 @@ TEST_F(CongestionWindowTest, TheDelayOfAnOvertakenResponseIsNoQueue) {
     CongestionWindow::Reservation first, second;
     window.Reserve(4, &first);
     window.Reserve(4, &second);
-    window.OnFragmentsAnswered(is_overtaken ? second : first, Duration::Millis(20), now_);
-    window.OnFragmentsAnswered(is_overtaken ? first : second, Duration::Millis(220), now_);
+    window.OnFragmentsAnswered(is_overtaken ? second : first, Duration::Millis(20));
+    window.OnFragmentsAnswered(is_overtaken ? first : second, Duration::Millis(220));
     EXPECT_EQ(window.is_fast(), is_overtaken);
   }
 }
@@ -117,7 +115,7 @@ TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
   RoundTrip(1);
   RoundTrip(50);
   EXPECT_EQ(size(), 64u);
-  for (int i = 0; i < 6; ++i) RoundTrip(150);  // for less than a second
+  for (int i = 0; i < 10; ++i) RoundTrip(150);
   EXPECT_EQ(size(), CongestionWindow::kModestSize);
 }
 
@@ -134,59 +132,6 @@ TEST_F(CongestionWindowTest, ASteadyDelayIsALongerRouteAndNotAQueue) {
   EXPECT_LT(size(), 8u);
   for (const int64_t millis : {402, 399, 401, 403}) RoundTrip(millis);
   EXPECT_GT(size(), 32u);
-}
-
-TEST_F(CongestionWindowTest, AStallThatLastsForASecondIsALongerRoute) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  window_.AddEvent();
-  RoundTrip(40);
-  for (int i = 0; i < 5; ++i) RoundTrip(300);
-  EXPECT_LT(size(), 32u);
-  window_.SetProbedRoundTrip(Duration::Millis(60));  // the average of the probes lags behind
-  for (int i = 0; i < 5; ++i) RoundTrip(300);
-  EXPECT_GT(size(), 64u);
-}
-
-TEST_F(CongestionWindowTest, AWindowThatBeginsAfterTheChangeLeavesTheModestSize) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  window_.AddEvent();
-  RoundTrip(120);
-  for (int i = 0; i < 6; ++i) RoundTrip(160);
-  EXPECT_EQ(size(), CongestionWindow::kModestSize);
-  for (int i = 0; i < 6; ++i) RoundTrip(160);
-  EXPECT_GT(size(), 64u);
-}
-
-TEST_F(CongestionWindowTest, AnInterruptedDelayIsAQueue) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  window_.AddEvent();
-  for (int i = 0; i < 5; ++i) {
-    RoundTrip(40);
-    for (int j = 0; j < 3; ++j) {
-      const size_t before = size();
-      RoundTrip(300);
-      EXPECT_LT(size(), before);
-    }
-  }
-}
-
-TEST_F(CongestionWindowTest, ALastingQueueOfOtherSendersKeepsTheWindowSmall) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  window_.AddEvent();
-  RoundTrip(40);
-  for (int i = 0; i < 30; ++i) RoundTrip(700);
-  EXPECT_EQ(size(), 2u);
-}
-
-TEST_F(CongestionWindowTest, AShortRoundTripEndsALongerRoute) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  window_.AddEvent();
-  RoundTrip(40);
-  for (int i = 0; i < 5; ++i) RoundTrip(400);
-  EXPECT_FALSE(window_.IsCongested(Duration::Millis(400)));
-  window_.Reserve(1, &reservation_);
-  window_.OnFragmentsAnswered(reservation_, Duration::Millis(40), now_);
-  EXPECT_TRUE(window_.IsCongested(Duration::Millis(400)));
 }
 
 TEST_F(CongestionWindowTest, AFullWindowStopsNewEventsButNotThoseInTransit) {
