@@ -27,7 +27,7 @@ struct Arrival {
 class Assembler {
  public:
   // An event can stay open for several round trips, and an evicted one is transmitted again. This
-  // is enough for 8 members that each have CongestionWindow::kEventsMax in transit to this one.
+  // is enough for 8 members that each have CongestionWindow::kEventsMax open at this one.
   static constexpr size_t kOpenMax = 256;
   // The fragments of a bundle are sent together, so it stays open only after a loss.
   static constexpr size_t kOpenBundlesMax = 32;

@@ -23,6 +23,8 @@ constexpr Duration kUnprobedMax = Duration::Millis(60);
 constexpr Duration kSteady = Duration::Millis(10);
 // Random loss stays below this on any link that is usable.
 constexpr size_t kLossPercentMax = 40;
+// Up to this round trip, kEventsMax does not limit the rate, and it protects the socket's buffer.
+constexpr Duration kShortRoute = Duration::Millis(5);
 constexpr Duration kTimeoutMax = Duration::Seconds(1);
 
 }  // namespace
@@ -33,8 +35,14 @@ void CongestionWindow::SetProbedRoundTrip(Duration round_trip) {
   if (latest_ == Duration()) latest_ = round_trip;
 }
 
+bool CongestionWindow::is_full() const {
+  const size_t assembling = events_ - whole_events_ + whole_events_ / kWholePerEvent;
+  return assembling >= kEventsMax || (events_ > 0 && room() < kFirstBurst);
+}
+
 void CongestionWindow::RemoveEvent(Reservation* reservation) {
   --events_;
+  if (reservation->is_whole) --whole_events_;
   in_transit_ -= std::exchange(*reservation, {}).fragments;
 }
 
@@ -43,9 +51,11 @@ size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
   return others < size_ ? size_ - others : 1;
 }
 
-void CongestionWindow::Reserve(size_t fragments, Reservation* reservation) {
+void CongestionWindow::Reserve(size_t fragments, bool is_whole, Reservation* reservation) {
+  if (reservation->is_whole) --whole_events_;
   in_transit_ = in_transit_ - reservation->fragments + fragments;
-  *reservation = {fragments, in_transit_, ++reservations_};
+  *reservation = {fragments, in_transit_, ++reservations_, is_whole && quickest() > kShortRoute};
+  if (reservation->is_whole) ++whole_events_;
 }
 
 // A queue on a slow link suggests that other members are sending to the same one. If one of them

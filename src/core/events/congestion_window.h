@@ -19,6 +19,9 @@ class CongestionWindow {
  public:
   // Agents up to 1.0.0 assemble only 32 events at a time.
   static constexpr size_t kEventsMax = 32;
+  // An event whose fragments all travel together is assembled at once, unless one is lost. On a
+  // long route, this many of them count as one event.
+  static constexpr size_t kWholePerEvent = 4;
   // All sizes count fragments.
   static constexpr size_t kFirstSize = kBundleFragments;
   static constexpr size_t kSizeMin = 2;
@@ -30,6 +33,7 @@ class CongestionWindow {
     size_t fragments = 0;
     size_t in_transit = 0;  // of all events, when these fragments were sent
     uint64_t order = 0;     // among all reservations
+    bool is_whole = false;  // see kWholePerEvent
   };
 
   // The round trip of probes to the member. Zero: it is unknown.
@@ -37,13 +41,14 @@ class CongestionWindow {
 
   size_t events() const { return events_; }
   // Whether a further event must wait.
-  bool is_full() const { return events_ >= kEventsMax || (events_ > 0 && room() < kFirstBurst); }
+  bool is_full() const;
   void AddEvent() { ++events_; }
   void RemoveEvent(Reservation* reservation);
   // The fragments that may replace those of this reservation. It is at least 1, so an event that
   // has begun never has to wait.
   size_t RoomFor(const Reservation& reservation) const;
-  void Reserve(size_t fragments, Reservation* reservation);
+  // `is_whole`: the event has no other fragments.
+  void Reserve(size_t fragments, bool is_whole, Reservation* reservation);
 
   // Whether responses have shown that the link is not slow.
   bool is_fast() const { return size_ >= kModestSize; }
@@ -87,6 +92,7 @@ class CongestionWindow {
   Round round_;
   size_t in_transit_ = 0;
   size_t events_ = 0;
+  size_t whole_events_ = 0;  // among them
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
   bool is_starting_ = true;       // no response has shown a queue yet

@@ -110,7 +110,7 @@ void Pacing::Reserve(const Window& fragments, size_t max, Flight* flight) {
   size_t lacking = 0;
   for (size_t i = fragments.next; i < count && lacking < flight->burst; ++i)
     lacking += fragments.Lacks(i) ? 1 : 0;
-  window.Reserve(lacking, &flight->reservation);
+  window.Reserve(lacking, /*is_whole=*/lacking == count, &flight->reservation);
 }
 
 void Pacing::Release(Flight* flight) {
