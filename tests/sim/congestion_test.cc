@@ -1,5 +1,6 @@
 // Long events on links that are shared, slow or unsteady.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -51,22 +52,23 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
     return millis;
   }
-  // Host 0 sends 400 kB/s for 10 s. After 2 s, the link gets this round trip. Returns the
+  // Host 0 sends 400 kB/s for 20 s. After 2 s, the link gets this round trip. Returns the
   // milliseconds by which the last event is late.
   int64_t Stream(size_t bytes, Duration round_trip) {
-    const auto events = static_cast<int64_t>(4'000'000 / bytes);
-    const TimePoint end = cluster_.now() + Duration::Seconds(10);
+    const auto events = static_cast<int64_t>(8'000'000 / bytes);
+    const TimePoint start = cluster_.now();
+    const Duration length = Duration::Seconds(20);
     for (int64_t event = 0; event < events; ++event) {
-      if (event == events / 5) cluster_.network().SetLinks(round_trip / 2);
+      if (event == events / 10) cluster_.network().SetLinks(round_trip / 2);
       if (!cluster_.RunUntil([&] { return cluster_.bursts().unsent(0) == 0; },
                              Duration::Seconds(30)))
         return Duration::Max().millis();
       cluster_.bursts().Send(0, audience_.Next(0, 1, bytes));
-      cluster_.RunFor(Duration::Seconds(10) / events);
+      cluster_.RunFor(std::max(start + length * (event + 1) / events - cluster_.now(), Duration()));
     }
     cluster_.RunUntil([&] { return audience_.IsAtTheEnd(); }, Duration::Seconds(60));
     EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
-    return (cluster_.now() - end).millis();
+    return (cluster_.now() - start - length).millis();
   }
   uint64_t Suspicions() const {
     uint64_t suspicions = 0;
@@ -196,6 +198,13 @@ TEST_P(CongestionTest, AStreamOfManyEventsKeepsUpWithADistantZone) {
   const Duration round_trip = Duration::Millis(283);
   Start(3, 1, Site::kZone, {}, round_trip);
   EXPECT_LE(Stream(2'000, round_trip), 1'000);
+}
+
+// Each event needs two round trips, so 39 are in transit at a time.
+TEST_P(CongestionTest, AStreamOfLongerEventsKeepsUpWithADistantZone) {
+  const Duration round_trip = Duration::Millis(390);
+  Start(3, 1, Site::kZone, {}, round_trip);
+  EXPECT_LE(Stream(8'000, round_trip), 1'000);
 }
 
 // The probes have only seen the quiet network.

@@ -36,13 +36,13 @@ void CongestionWindow::SetProbedRoundTrip(Duration round_trip) {
 }
 
 bool CongestionWindow::is_full() const {
-  const size_t assembling = events_ - whole_events_ + whole_events_ / kWholePerEvent;
+  const size_t assembling = events_ - ending_events_ + ending_events_ / kEndingPerEvent;
   return assembling >= kEventsMax || (events_ > 0 && room() < kFirstBurst);
 }
 
 void CongestionWindow::RemoveEvent(Reservation* reservation) {
   --events_;
-  if (reservation->is_whole) --whole_events_;
+  if (reservation->is_last) --ending_events_;
   in_transit_ -= std::exchange(*reservation, {}).fragments;
 }
 
@@ -51,11 +51,11 @@ size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
   return others < size_ ? size_ - others : 1;
 }
 
-void CongestionWindow::Reserve(size_t fragments, bool is_whole, Reservation* reservation) {
-  if (reservation->is_whole) --whole_events_;
+void CongestionWindow::Reserve(size_t fragments, bool is_last, Reservation* reservation) {
+  if (reservation->is_last) --ending_events_;
   in_transit_ = in_transit_ - reservation->fragments + fragments;
-  *reservation = {fragments, in_transit_, ++reservations_, is_whole && quickest() > kShortRoute};
-  if (reservation->is_whole) ++whole_events_;
+  *reservation = {fragments, in_transit_, ++reservations_, is_last && quickest() > kShortRoute};
+  if (reservation->is_last) ++ending_events_;
 }
 
 // A queue on a slow link suggests that other members are sending to the same one. If one of them

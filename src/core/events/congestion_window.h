@@ -19,9 +19,9 @@ class CongestionWindow {
  public:
   // Agents up to 1.0.0 assemble only 32 events at a time.
   static constexpr size_t kEventsMax = 32;
-  // An event whose fragments all travel together is assembled at once, unless one is lost. On a
-  // long route, this many of them count as one event.
-  static constexpr size_t kWholePerEvent = 4;
+  // An event whose last fragments are in transit is complete before any later one arrives, unless
+  // a fragment is lost. On a long route, this many such events count as one.
+  static constexpr size_t kEndingPerEvent = 4;
   // All sizes count fragments.
   static constexpr size_t kFirstSize = kBundleFragments;
   static constexpr size_t kSizeMin = 2;
@@ -33,7 +33,7 @@ class CongestionWindow {
     size_t fragments = 0;
     size_t in_transit = 0;  // of all events, when these fragments were sent
     uint64_t order = 0;     // among all reservations
-    bool is_whole = false;  // see kWholePerEvent
+    bool is_last = false;   // see kEndingPerEvent
   };
 
   // The round trip of probes to the member. Zero: it is unknown.
@@ -47,8 +47,8 @@ class CongestionWindow {
   // The fragments that may replace those of this reservation. It is at least 1, so an event that
   // has begun never has to wait.
   size_t RoomFor(const Reservation& reservation) const;
-  // `is_whole`: the event has no other fragments.
-  void Reserve(size_t fragments, bool is_whole, Reservation* reservation);
+  // `is_last`: the member lacks no other fragments of the event.
+  void Reserve(size_t fragments, bool is_last, Reservation* reservation);
 
   // Whether responses have shown that the link is not slow.
   bool is_fast() const { return size_ >= kModestSize; }
@@ -92,7 +92,7 @@ class CongestionWindow {
   Round round_;
   size_t in_transit_ = 0;
   size_t events_ = 0;
-  size_t whole_events_ = 0;  // among them
+  size_t ending_events_ = 0;  // among them
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
   bool is_starting_ = true;       // no response has shown a queue yet

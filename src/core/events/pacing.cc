@@ -108,9 +108,10 @@ void Pacing::Reserve(const Window& fragments, size_t max, Flight* flight) {
   flight->burst = static_cast<uint8_t>(std::min(max, window.RoomFor(flight->reservation)));
   const size_t count = Mailer::FragmentsMax(*flight->event);
   size_t lacking = 0;
-  for (size_t i = fragments.next; i < count && lacking < flight->burst; ++i)
+  for (size_t i = fragments.next; i < count && lacking <= flight->burst; ++i)
     lacking += fragments.Lacks(i) ? 1 : 0;
-  window.Reserve(lacking, /*is_whole=*/lacking == count, &flight->reservation);
+  window.Reserve(std::min<size_t>(lacking, flight->burst), /*is_last=*/lacking <= flight->burst,
+                 &flight->reservation);
 }
 
 void Pacing::Release(Flight* flight) {

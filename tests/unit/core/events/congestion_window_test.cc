@@ -15,7 +15,7 @@ class CongestionWindowTest : public ::testing::Test {
   size_t size() const { return window_.RoomFor(reservation_); }
   // Fills the window. The response arrives after `millis`.
   void RoundTrip(int64_t millis) {
-    window_.Reserve(size(), /*is_whole=*/false, &reservation_);
+    window_.Reserve(size(), /*is_last=*/false, &reservation_);
     window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis));
   }
   // The same on a link with a round trip of 40 ms, where a fragment takes `fragment_micros`.
@@ -26,7 +26,7 @@ class CongestionWindowTest : public ::testing::Test {
   void Overflow(size_t received) {
     window_.SetProbedRoundTrip(Duration::Millis(40));
     RoundTrip(40);
-    window_.Reserve(64, /*is_whole=*/false, &reservation_);
+    window_.Reserve(64, /*is_last=*/false, &reservation_);
     window_.OnResponseMissed(reservation_, received);
   }
 
@@ -58,8 +58,8 @@ TEST_F(CongestionWindowTest, TheDelayOfAnOvertakenResponseIsNoQueue) {
     CongestionWindow window;
     window.SetProbedRoundTrip(Duration::Millis(20));
     CongestionWindow::Reservation first, second;
-    window.Reserve(4, /*is_whole=*/false, &first);
-    window.Reserve(4, /*is_whole=*/false, &second);
+    window.Reserve(4, /*is_last=*/false, &first);
+    window.Reserve(4, /*is_last=*/false, &second);
     window.OnFragmentsAnswered(is_overtaken ? second : first, Duration::Millis(20));
     window.OnFragmentsAnswered(is_overtaken ? first : second, Duration::Millis(220));
     EXPECT_EQ(window.is_fast(), is_overtaken);
@@ -135,11 +135,11 @@ TEST_F(CongestionWindowTest, ASteadyDelayIsALongerRouteAndNotAQueue) {
 }
 
 TEST_F(CongestionWindowTest, AFullWindowStopsNewEventsButNotThoseInTransit) {
-  window_.Reserve(4, /*is_whole=*/false, &reservation_);
+  window_.Reserve(4, /*is_last=*/false, &reservation_);
   EXPECT_FALSE(window_.is_full());
   CongestionWindow::Reservation second;
   window_.AddEvent();
-  window_.Reserve(4, /*is_whole=*/false, &second);
+  window_.Reserve(4, /*is_last=*/false, &second);
   EXPECT_TRUE(window_.is_full());
   EXPECT_EQ(window_.RoomFor(second), 4u);
   EXPECT_EQ(window_.RoomFor({}), 1u);
@@ -154,25 +154,25 @@ TEST_F(CongestionWindowTest, HasNoMoreEventsThanOlderAgentsAssemble) {
   EXPECT_TRUE(window_.is_full());
 }
 
-TEST_F(CongestionWindowTest, HasMoreWholeEventsOnALongRoute) {
-  const auto events_max = [](int64_t millis, bool is_whole) {
+TEST_F(CongestionWindowTest, HasMoreEventsOnALongRouteIfTheyAreEnding) {
+  const auto events_max = [](int64_t millis, bool is_last) {
     CongestionWindow window;
     window.SetProbedRoundTrip(Duration::Millis(millis));
     CongestionWindow::Reservation first;
     window.AddEvent();
-    window.Reserve(64, is_whole, &first);
+    window.Reserve(64, is_last, &first);
     window.OnFragmentsAnswered(first, Duration::Millis(millis));
     window.RemoveEvent(&first);
     while (!window.is_full()) {
       CongestionWindow::Reservation next;
       window.AddEvent();
-      window.Reserve(2, is_whole, &next);
+      window.Reserve(2, is_last, &next);
     }
     return window.events();
   };
-  EXPECT_EQ(events_max(40, /*is_whole=*/true), 128u);
-  EXPECT_EQ(events_max(40, /*is_whole=*/false), 32u);
-  EXPECT_EQ(events_max(1, /*is_whole=*/true), 32u);
+  EXPECT_EQ(events_max(40, /*is_last=*/true), 128u);
+  EXPECT_EQ(events_max(40, /*is_last=*/false), 32u);
+  EXPECT_EQ(events_max(1, /*is_last=*/true), 32u);
 }
 
 TEST_F(CongestionWindowTest, AQueuedHaveIsFollowedByOneFragmentUnlessTheLinkIsFast) {
