@@ -207,6 +207,23 @@ TEST_P(CongestionTest, AStreamOfLongerEventsKeepsUpWithADistantZone) {
   EXPECT_LE(Stream(8'000, round_trip), 1'000);
 }
 
+TEST_P(CongestionTest, AStreamAdaptsToAMuchLongerRoute) {
+  Start(2, 1, Site::kUntagged, {});
+  EXPECT_LE(Stream(8'000, Duration::Millis(300)), 1'000);
+}
+
+// This delay keeps the window at 32 fragments.
+TEST_P(CongestionTest, AStreamAdaptsToASlightlyLongerRoute) {
+  Start(2, 1, Site::kUntagged, {});
+  EXPECT_LE(Stream(8'000, Duration::Millis(145)), 1'000);
+}
+
+// The additional delay equals the longest queue that a window aims at.
+TEST_P(CongestionTest, AStreamToADistantZoneAdaptsToALongerRoute) {
+  Start(3, 1, Site::kZone, {}, Duration::Millis(150));
+  EXPECT_LE(Stream(8'000, Duration::Millis(349)), 1'000);
+}
+
 // The probes have only seen the quiet network.
 TEST_P(CongestionTest, SuddenJitterIsNotMistakenForCongestion) {
   Start(2, 0, Site::kUntagged, {});

@@ -1,6 +1,7 @@
 #include "src/core/events/congestion_window.h"
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 namespace muster::core::events {
@@ -14,6 +15,8 @@ constexpr Duration kJitterMax = Duration::Millis(60);
 // A single event gets more, because the link is idle whenever it waits for a response.
 constexpr Duration kLongQueue = Duration::Millis(200);
 constexpr Duration kLongQueueOfOne = Duration::Millis(300);
+// A window hardly grows if its queue is this close to kLongQueue.
+constexpr Duration kAlmostLongQueue = Duration::Millis(150);
 constexpr int64_t kGrowthMax = 8;  // per round trip
 // The average of the probes includes the usual jitter. Beyond this, it includes an earlier queue.
 constexpr Duration kProbedExcessMax = Duration::Millis(100);
@@ -37,7 +40,9 @@ void CongestionWindow::SetProbedRoundTrip(Duration round_trip) {
 
 bool CongestionWindow::is_full() const {
   const size_t assembling = events_ - ending_events_ + ending_events_ / kEndingPerEvent;
-  return assembling >= kEventsMax || (events_ > 0 && room() < kFirstBurst);
+  // A trial must reach its size exactly.
+  const size_t room_min = trial_.size() > 0 ? 1 : kFirstBurst;
+  return assembling >= kEventsMax || (events_ > 0 && room() < room_min);
 }
 
 void CongestionWindow::RemoveEvent(Reservation* reservation) {
@@ -48,7 +53,7 @@ void CongestionWindow::RemoveEvent(Reservation* reservation) {
 
 size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
   const size_t others = in_transit_ - reservation.fragments;
-  return others < size_ ? size_ - others : 1;
+  return others < limit() ? limit() - others : 1;
 }
 
 void CongestionWindow::Reserve(size_t fragments, bool is_last, Reservation* reservation) {
@@ -76,9 +81,10 @@ bool CongestionWindow::IsMuchFasterThan(const CongestionWindow& other) const {
 
 Duration CongestionWindow::BaseRoundTrip() const {
   if (quickest_ == Duration::Max()) return probed_ == Duration::Max() ? Duration() : probed_;
-  const Duration usual = probed_ == Duration::Max()
-                             ? std::min(quickest_, kUnprobedMax)
-                             : std::min(probed_, quickest_ + kProbedExcessMax);
+  const Duration expected = probed_ == Duration::Max()
+                                ? std::min(quickest_, kUnprobedMax)
+                                : std::min(probed_, quickest_ + kProbedExcessMax);
+  const Duration usual = is_route_proved_ ? std::max(expected, quickest_) : expected;
   return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
 }
 
@@ -90,6 +96,22 @@ void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round
   } else if (answered.order < newest_answered_) {
     jitter_ = std::clamp(round_trip - of_newest_answered_, jitter_, kLongQueue);
   }
+}
+
+// A stream of events keeps a window in use, so its shortest round trips can become obsolete.
+void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_trip,
+                                   bool is_delayed) {
+  // A small window that delivers at its best rate is filling a slow link.
+  const Duration pace = round_trip / static_cast<int64_t>(std::max<size_t>(answered.in_transit, 1));
+  best_pace_ = std::min(best_pace_, pace);
+  const bool is_stalled = is_delayed && (is_fast() || pace > best_pace_ * 5 / 4);
+  const std::optional<Duration> route = trial_.OnResponse(
+      {round_trip, is_stalled, answered.in_transit, answered.order, reservations_}, size_);
+  if (!route) return;
+  is_route_proved_ = true;
+  quickest_ = *route;
+  jitter_ = Duration();
+  size_ = std::min(std::max(size_, answered.in_transit), size_max_);
 }
 
 void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip) {
@@ -115,9 +137,11 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
   size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
   CountLoss(reservation, 0);
+  FollowRoute(reservation, round_trip, queue > std::min(base + kShortQueue, kAlmostLongQueue));
 }
 
 void CongestionWindow::OnResponseMissed(const Reservation& reservation, size_t received) {
+  trial_.Abort();  // a queue that is full has a steady delay too
   CountLoss(reservation, reservation.fragments - std::min(received, reservation.fragments));
 }
 

@@ -9,6 +9,7 @@
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/core/events/messages.h"
+#include "src/core/events/route_trial.h"
 
 namespace muster::core::events {
 
@@ -57,7 +58,7 @@ class CongestionWindow {
     return (is_starting_ ? size_max_ : size_) < fragments;
   }
   // The shortest round trip of any kind. Duration::Max(): there was none.
-  Duration quickest() const { return std::min(probed_, quickest_); }
+  Duration quickest() const { return is_route_proved_ ? quickest_ : std::min(probed_, quickest_); }
   // The fragments that an event may start with, after its Have took this round trip. `has_begun`:
   // the member already has some of them.
   size_t BurstAfterHave(Duration round_trip, bool has_begun) const;
@@ -81,22 +82,27 @@ class CongestionWindow {
     size_t peak = 0;  // the most that were in transit
   };
 
-  size_t room() const { return size_ - std::min(size_, in_transit_); }
+  size_t limit() const { return std::max(size_, std::min(trial_.size(), size_max_)); }
+  size_t room() const { return limit() - std::min(limit(), in_transit_); }
   // The round trip without a queue.
   Duration BaseRoundTrip() const;
   void CountLoss(const Reservation& reservation, size_t lost);
   void MeasureJitter(const Reservation& answered, Duration round_trip);
+  void FollowRoute(const Reservation& answered, Duration round_trip, bool is_delayed);
 
   size_t size_ = kFirstSize;
   size_t size_max_ = std::numeric_limits<size_t>::max();  // a larger one has lost fragments
   Round round_;
+  RouteTrial trial_;
   size_t in_transit_ = 0;
   size_t events_ = 0;
   size_t ending_events_ = 0;  // among them
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
   bool is_starting_ = true;       // no response has shown a queue yet
+  bool is_route_proved_ = false;  // by a trial, so the probes are out of date
   Duration jitter_;  // the most by which a response was slower than one that overtook it
+  Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
   // Round trips:
   Duration probed_ = Duration::Max();
   Duration quickest_ = Duration::Max();

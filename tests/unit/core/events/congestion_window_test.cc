@@ -115,7 +115,7 @@ TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
   RoundTrip(1);
   RoundTrip(50);
   EXPECT_EQ(size(), 64u);
-  for (int i = 0; i < 10; ++i) RoundTrip(150);
+  for (int i = 0; i < 10; ++i) RoundTrip(i % 2 == 0 ? 110 : 150);
   EXPECT_EQ(size(), CongestionWindow::kModestSize);
 }
 
@@ -132,6 +132,26 @@ TEST_F(CongestionWindowTest, ASteadyDelayIsALongerRouteAndNotAQueue) {
   EXPECT_LT(size(), 8u);
   for (const int64_t millis : {402, 399, 401, 403}) RoundTrip(millis);
   EXPECT_GT(size(), 32u);
+}
+
+TEST_F(CongestionWindowTest, LearnsALongerRouteWhileItIsInUse) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(40);
+  for (int i = 0; i < 10; ++i) RoundTrip(400);
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(440);
+  EXPECT_EQ(window_.quickest(), Duration::Millis(400));
+  EXPECT_GT(size(), 128u);
+}
+
+TEST_F(CongestionWindowTest, TheSteadyDelayOfAnOverflowingQueueIsNoRoute) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(40);
+  for (int i = 0; i < 20; ++i) {
+    RoundTrip(200);
+    if (i % 4 == 3) window_.OnResponseMissed(reservation_, reservation_.fragments - 1);
+  }
+  EXPECT_EQ(window_.quickest(), Duration::Millis(40));
 }
 
 TEST_F(CongestionWindowTest, AFullWindowStopsNewEventsButNotThoseInTransit) {
