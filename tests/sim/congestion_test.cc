@@ -224,6 +224,13 @@ TEST_P(CongestionTest, AStreamToADistantZoneAdaptsToALongerRoute) {
   EXPECT_LE(Stream(8'000, Duration::Millis(349)), 1'000);
 }
 
+// The members that forward the events need a minute to see the new route in their probes. Each of
+// them starts with a new window, so one event takes five round trips.
+TEST_P(CongestionTest, AForwardedStreamAdaptsToALongerRoute) {
+  Start(20, 3, Site::kUntagged, {});
+  EXPECT_LE(Stream(30'000, Duration::Millis(320)), 3'000);
+}
+
 // The probes have only seen the quiet network.
 TEST_P(CongestionTest, SuddenJitterIsNotMistakenForCongestion) {
   Start(2, 0, Site::kUntagged, {});

@@ -28,6 +28,8 @@ constexpr Duration kSteady = Duration::Millis(10);
 constexpr size_t kLossPercentMax = 40;
 // Up to this round trip, kEventsMax does not limit the rate, and it protects the socket's buffer.
 constexpr Duration kShortRoute = Duration::Millis(5);
+// A single round trip up to this can be a route that the probes have not seen yet.
+constexpr Duration kLongRoute = Duration::Millis(400);
 constexpr Duration kTimeoutMax = Duration::Seconds(1);
 
 }  // namespace
@@ -72,7 +74,7 @@ size_t CongestionWindow::BurstAfterHave(Duration round_trip, bool has_begun) con
 }
 
 bool CongestionWindow::IsCongested(Duration round_trip) const {
-  return !is_fast() && round_trip > BaseRoundTrip() + kLongQueue;
+  return !is_fast() && round_trip > std::max(BaseRoundTrip() + kLongQueue, kLongRoute);
 }
 
 bool CongestionWindow::IsMuchFasterThan(const CongestionWindow& other) const {

@@ -200,11 +200,17 @@ TEST_F(CongestionWindowTest, AQueuedHaveIsFollowedByOneFragmentUnlessTheLinkIsFa
   EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(90), false), 4u);
   EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(90), true), 8u);
   EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110), true), 1u);
-  EXPECT_FALSE(window_.IsCongested(Duration::Millis(230)));
-  EXPECT_TRUE(window_.IsCongested(Duration::Millis(250)));
+  EXPECT_FALSE(window_.IsCongested(Duration::Millis(390)));
+  EXPECT_TRUE(window_.IsCongested(Duration::Millis(410)));
   RoundTrip(40);
   EXPECT_EQ(window_.BurstAfterHave(Duration::Millis(110), true), 32u);
-  EXPECT_FALSE(window_.IsCongested(Duration::Millis(250)));
+  EXPECT_FALSE(window_.IsCongested(Duration::Millis(410)));
+}
+
+TEST_F(CongestionWindowTest, ALongRouteIsCongestedOnlyWithALongQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(300));
+  EXPECT_FALSE(window_.IsCongested(Duration::Millis(490)));
+  EXPECT_TRUE(window_.IsCongested(Duration::Millis(510)));
 }
 
 TEST_F(CongestionWindowTest, TheTimeoutFollowsTheLatestRoundTripUpToOneSecond) {
