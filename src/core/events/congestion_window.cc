@@ -24,6 +24,8 @@ constexpr Duration kProbedExcessMax = Duration::Millis(100);
 constexpr Duration kUnprobedMax = Duration::Millis(60);
 // Round trips that differ by less have met no queue. On a slow link, one fragment takes longer.
 constexpr Duration kSteady = Duration::Millis(10);
+// Responses within this time have arrived together. A fragment takes as long at 20 Mbit/s.
+constexpr Duration kTogether = Duration::Micros(500);
 // Random loss stays below this on any link that is usable.
 constexpr size_t kLossPercentMax = 40;
 // Up to this round trip, kEventsMax does not limit the rate, and it protects the socket's buffer.
@@ -90,10 +92,16 @@ Duration CongestionWindow::BaseRoundTrip() const {
   return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
 }
 
-// A queue keeps its packets in order, so it cannot be the reason why a response was overtaken.
-void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round_trip) {
+// A slow link keeps its packets in order, and needs time for each. So its queue cannot be the
+// reason why later fragments have overtaken earlier ones, or have caught up with them.
+void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round_trip,
+                                     TimePoint now) {
   if (answered.order > newest_answered_) {
+    // A single fragment can be too short to take any time.
+    if (answered.fragments > 1 && now < newest_answered_at_ + kTogether)
+      jitter_ = std::clamp(of_newest_answered_ - round_trip, jitter_, kLongQueue);
     newest_answered_ = answered.order;
+    newest_answered_at_ = now;
     of_newest_answered_ = round_trip;
   } else if (answered.order < newest_answered_) {
     jitter_ = std::clamp(round_trip - of_newest_answered_, jitter_, kLongQueue);
@@ -116,8 +124,9 @@ void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_t
   size_ = std::min(std::max(size_, answered.in_transit), size_max_);
 }
 
-void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip) {
-  MeasureJitter(reservation, round_trip);
+void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip,
+                                           TimePoint now) {
+  MeasureJitter(reservation, round_trip, now);
   // The route can have become longer than the probes say.
   const bool is_steady = round_trip - kSteady < quickest_ && quickest_ < round_trip + kSteady;
   const Duration base = std::min(is_steady ? quickest_ : BaseRoundTrip(), round_trip);

@@ -66,7 +66,7 @@ class CongestionWindow {
   bool IsCongested(Duration round_trip) const;
   bool IsMuchFasterThan(const CongestionWindow& other) const;
 
-  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip);
+  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip, TimePoint now);
   // Those fragments got no response, and a later Have has shown how many of them arrived.
   void OnResponseMissed(const Reservation& reservation, size_t received);
   void OnHaveAnswered(Duration round_trip);
@@ -87,7 +87,7 @@ class CongestionWindow {
   // The round trip without a queue.
   Duration BaseRoundTrip() const;
   void CountLoss(const Reservation& reservation, size_t lost);
-  void MeasureJitter(const Reservation& answered, Duration round_trip);
+  void MeasureJitter(const Reservation& answered, Duration round_trip, TimePoint now);
   void FollowRoute(const Reservation& answered, Duration round_trip, bool is_delayed);
 
   size_t size_ = kFirstSize;
@@ -99,9 +99,10 @@ class CongestionWindow {
   size_t ending_events_ = 0;  // among them
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
+  TimePoint newest_answered_at_;
   bool is_starting_ = true;       // no response has shown a queue yet
   bool is_route_proved_ = false;  // by a trial, so the probes are out of date
-  Duration jitter_;  // the most by which a response was slower than one that overtook it
+  Duration jitter_;  // the most by which a response was slower than one that caught up with it
   Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
   // Round trips:
   Duration probed_ = Duration::Max();

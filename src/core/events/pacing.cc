@@ -75,7 +75,7 @@ void Pacing::OnAnswer(const Flight& flight, const Answer& answer) {
   CongestionWindow& window = WindowOf(flight.first_to);
   const uint32_t answered = flight.TryOf(answer);
   if (answered <= flight.tries && flight.earlier_tries + answered == flight.data_try) {
-    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent);
+    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent, turn_.now);
   } else if (answered == 1 || answered == flight.tries) {
     window.OnHaveAnswered(flight.RoundTripOf(answered, turn_.now));
   }

@@ -16,7 +16,8 @@ class CongestionWindowTest : public ::testing::Test {
   // Fills the window. The response arrives after `millis`.
   void RoundTrip(int64_t millis) {
     window_.Reserve(size(), /*is_last=*/false, &reservation_);
-    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis));
+    now_ = now_ + Duration::Millis(millis);
+    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis), now_);
   }
   // The same on a link with a round trip of 40 ms, where a fragment takes `fragment_micros`.
   void RoundTripAtRate(int64_t fragment_micros) {
@@ -32,6 +33,7 @@ class CongestionWindowTest : public ::testing::Test {
 
   CongestionWindow window_;
   CongestionWindow::Reservation reservation_;
+  TimePoint now_;
 };
 
 TEST_F(CongestionWindowTest, GrowsEightfoldInEachRoundTripWithoutAQueue) {
@@ -60,10 +62,28 @@ TEST_F(CongestionWindowTest, TheDelayOfAnOvertakenResponseIsNoQueue) {
     CongestionWindow::Reservation first, second;
     window.Reserve(4, /*is_last=*/false, &first);
     window.Reserve(4, /*is_last=*/false, &second);
-    window.OnFragmentsAnswered(is_overtaken ? second : first, Duration::Millis(20));
-    window.OnFragmentsAnswered(is_overtaken ? first : second, Duration::Millis(220));
+    window.OnFragmentsAnswered(is_overtaken ? second : first, Duration::Millis(20), now_);
+    window.OnFragmentsAnswered(is_overtaken ? first : second, Duration::Millis(220),
+                               now_ + Duration::Millis(200));
     EXPECT_EQ(window.is_fast(), is_overtaken);
   }
+}
+
+// The second event was sent 100 ms after the first.
+TEST_F(CongestionWindowTest, TheDelayOfResponsesThatArriveTogetherIsNoQueue) {
+  const auto sees_queue = [this](size_t second_fragments, Duration gap) {
+    CongestionWindow window;
+    window.SetProbedRoundTrip(Duration::Millis(20));
+    CongestionWindow::Reservation first, second;
+    window.Reserve(4, /*is_last=*/false, &first);
+    window.Reserve(second_fragments, /*is_last=*/false, &second);
+    window.OnFragmentsAnswered(first, Duration::Millis(250), now_);
+    window.OnFragmentsAnswered(second, Duration::Millis(150) + gap, now_ + gap);
+    return window.BurstAfterHave(Duration::Millis(250), false) == 1;
+  };
+  EXPECT_FALSE(sees_queue(4, Duration::Micros(100)));
+  EXPECT_TRUE(sees_queue(4, Duration::Millis(4)));
+  EXPECT_TRUE(sees_queue(1, Duration::Micros(100)));
 }
 
 TEST_F(CongestionWindowTest, ConcurrentEventsGetAShorterQueue) {
@@ -181,7 +201,7 @@ TEST_F(CongestionWindowTest, HasMoreEventsOnALongRouteIfTheyAreEnding) {
     CongestionWindow::Reservation first;
     window.AddEvent();
     window.Reserve(64, is_last, &first);
-    window.OnFragmentsAnswered(first, Duration::Millis(millis));
+    window.OnFragmentsAnswered(first, Duration::Millis(millis), TimePoint());
     window.RemoveEvent(&first);
     while (!window.is_full()) {
       CongestionWindow::Reservation next;
