@@ -152,8 +152,10 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
 }
 
 void CongestionWindow::OnResponseMissed(const Reservation& reservation, size_t received) {
-  trial_.Abort();  // a queue that is full has a steady delay too
-  CountLoss(reservation, reservation.fragments - std::min(received, reservation.fragments));
+  const size_t lost = reservation.fragments - std::min(received, reservation.fragments);
+  // A queue that is full has a steady delay too. A single lost fragment is probably random.
+  if (lost > 1) trial_.Abort();
+  CountLoss(reservation, lost);
 }
 
 // A short queue overflows before it delays anything. It drops the end of a burst, and so the

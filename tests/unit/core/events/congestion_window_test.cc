@@ -30,6 +30,16 @@ class CongestionWindowTest : public ::testing::Test {
     window_.Reserve(64, /*is_last=*/false, &reservation_);
     window_.OnResponseMissed(reservation_, received);
   }
+  // The round trip rises from 40 to 200 ms, and every fourth response is missed.
+  Duration QuickestAfterSteadyDelay(size_t lost) {
+    window_.SetProbedRoundTrip(Duration::Millis(40));
+    RoundTrip(40);
+    for (int i = 0; i < 20; ++i) {
+      RoundTrip(200);
+      if (i % 4 == 3) window_.OnResponseMissed(reservation_, reservation_.fragments - lost);
+    }
+    return window_.quickest();
+  }
 
   CongestionWindow window_;
   CongestionWindow::Reservation reservation_;
@@ -165,13 +175,11 @@ TEST_F(CongestionWindowTest, LearnsALongerRouteWhileItIsInUse) {
 }
 
 TEST_F(CongestionWindowTest, TheSteadyDelayOfAnOverflowingQueueIsNoRoute) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  RoundTrip(40);
-  for (int i = 0; i < 20; ++i) {
-    RoundTrip(200);
-    if (i % 4 == 3) window_.OnResponseMissed(reservation_, reservation_.fragments - 1);
-  }
-  EXPECT_EQ(window_.quickest(), Duration::Millis(40));
+  EXPECT_EQ(QuickestAfterSteadyDelay(/*lost=*/2), Duration::Millis(40));
+}
+
+TEST_F(CongestionWindowTest, LearnsALongerRouteDespiteRandomLoss) {
+  EXPECT_EQ(QuickestAfterSteadyDelay(/*lost=*/1), Duration::Millis(200));
 }
 
 TEST_F(CongestionWindowTest, AFullWindowStopsNewEventsButNotThoseInTransit) {
