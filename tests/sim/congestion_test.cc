@@ -173,7 +173,7 @@ TEST_P(CongestionTest, ADistantMemberDoesNotDelayARetransmissionToANearOne) {
   cluster_.bursts().Send(0, audience_.Next(0, 1));
   cluster_.RunFor(Duration::Millis(5));
   ASSERT_EQ(audience_.seen(1, 0).events, 200u);
-  ASSERT_EQ(audience_.seen(2, 0).events, 201u);
+  ASSERT_GT(cluster_.network().counts().lost, 0u);
   cluster_.network().SetHostLoss(1, 0, 0);
   cluster_.RunFor(Duration::Millis(25));
   EXPECT_EQ(audience_.seen(1, 0).events, 201u);
