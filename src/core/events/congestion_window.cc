@@ -30,6 +30,10 @@ constexpr Duration kTogether = Duration::Micros(500);
 constexpr size_t kLossPercentMax = 40;
 // Up to this round trip, kEventsMax does not limit the rate, and it protects the socket's buffer.
 constexpr Duration kShortRoute = Duration::Millis(5);
+// Each event that ends allows one more beyond kEventsMax, and each loss takes many back. So there
+// are none if over 6 % of the events lose one of their last fragments.
+constexpr size_t kExtraEventsMax = 3 * CongestionWindow::kEventsMax;
+constexpr size_t kExtraEventsPerLoss = 16;
 // A single round trip up to this can be a route that the probes have not seen yet.
 constexpr Duration kLongRoute = Duration::Millis(400);
 constexpr Duration kTimeoutMax = Duration::Seconds(1);
@@ -42,8 +46,10 @@ void CongestionWindow::SetProbedRoundTrip(Duration round_trip) {
   if (latest_ == Duration()) latest_ = round_trip;
 }
 
+// An event whose last fragments are in transit is complete before any later one arrives, unless a
+// fragment is lost. So it counts as a quarter.
 bool CongestionWindow::is_full() const {
-  const size_t assembling = events_ - ending_events_ + ending_events_ / kEndingPerEvent;
+  const size_t assembling = events_ - std::min(ending_events_ * 3 / 4, extra_events_);
   // A trial must reach its size exactly.
   const size_t room_min = trial_.size() > 0 ? 1 : kFirstBurst;
   return assembling >= kEventsMax || (events_ > 0 && room() < room_min);
@@ -51,7 +57,7 @@ bool CongestionWindow::is_full() const {
 
 void CongestionWindow::RemoveEvent(Reservation* reservation) {
   --events_;
-  if (reservation->is_last) --ending_events_;
+  if (reservation->is_ending()) --ending_events_;
   in_transit_ -= std::exchange(*reservation, {}).fragments;
 }
 
@@ -61,10 +67,11 @@ size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
 }
 
 void CongestionWindow::Reserve(size_t fragments, bool is_last, Reservation* reservation) {
-  if (reservation->is_last) --ending_events_;
+  if (reservation->is_ending()) --ending_events_;
   in_transit_ = in_transit_ - reservation->fragments + fragments;
-  *reservation = {fragments, in_transit_, ++reservations_, is_last && quickest() > kShortRoute};
-  if (reservation->is_last) ++ending_events_;
+  *reservation = {fragments, in_transit_, ++reservations_, is_last && quickest() > kShortRoute,
+                  /*is_repeated=*/reservation->is_last};
+  if (reservation->is_ending()) ++ending_events_;
 }
 
 // A queue on a slow link suggests that other members are sending to the same one. If one of them
@@ -124,6 +131,18 @@ void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_t
   size_ = std::min(std::max(size_, answered.in_transit), size_max_);
 }
 
+// After mere reordering, an event is complete before its repeated fragments are answered. So only a
+// loss counts here.
+void CongestionWindow::AdaptExtraEvents(const Reservation& answered, Duration queue) {
+  if (answered.is_repeated) {
+    extra_events_ -= std::min(extra_events_, kExtraEventsPerLoss);
+  } else if (queue > kShortQueue && trial_.size() == 0) {
+    extra_events_ -= std::min<size_t>(extra_events_, 1);  // more would only lengthen the queue
+  } else if (answered.is_last) {
+    extra_events_ = std::min(extra_events_ + 1, kExtraEventsMax);
+  }
+}
+
 void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip,
                                            TimePoint now) {
   MeasureJitter(reservation, round_trip, now);
@@ -133,6 +152,7 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   const Duration queue = std::max(round_trip - base, Duration::Micros(1));
   quickest_ = std::min(quickest_, round_trip);
   latest_ = round_trip;
+  AdaptExtraEvents(reservation, queue);
   if (queue > kShortQueue) is_starting_ = false;
 
   // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later

@@ -20,9 +20,6 @@ class CongestionWindow {
  public:
   // Agents up to 1.0.0 assemble only 32 events at a time.
   static constexpr size_t kEventsMax = 32;
-  // An event whose last fragments are in transit is complete before any later one arrives, unless
-  // a fragment is lost. On a long route, this many such events count as one.
-  static constexpr size_t kEndingPerEvent = 4;
   // All sizes count fragments.
   static constexpr size_t kFirstSize = kBundleFragments;
   static constexpr size_t kSizeMin = 2;
@@ -32,9 +29,12 @@ class CongestionWindow {
   // The fragments that one event has in transit.
   struct Reservation {
     size_t fragments = 0;
-    size_t in_transit = 0;  // of all events, when these fragments were sent
-    uint64_t order = 0;     // among all reservations
-    bool is_last = false;   // see kEndingPerEvent
+    size_t in_transit = 0;     // of all events, when these fragments were sent
+    uint64_t order = 0;        // among all reservations
+    bool is_last = false;      // of their event, on a long route
+    bool is_repeated = false;  // the last ones have been sent before
+
+    bool is_ending() const { return is_last && !is_repeated; }
   };
 
   // The round trip of probes to the member. Zero: it is unknown.
@@ -88,6 +88,7 @@ class CongestionWindow {
   Duration BaseRoundTrip() const;
   void CountLoss(const Reservation& reservation, size_t lost);
   void MeasureJitter(const Reservation& answered, Duration round_trip, TimePoint now);
+  void AdaptExtraEvents(const Reservation& answered, Duration queue);
   void FollowRoute(const Reservation& answered, Duration round_trip, bool is_delayed);
 
   size_t size_ = kFirstSize;
@@ -97,12 +98,13 @@ class CongestionWindow {
   size_t in_transit_ = 0;
   size_t events_ = 0;
   size_t ending_events_ = 0;  // among them
+  size_t extra_events_ = 0;   // so many of those may exceed kEventsMax
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
   TimePoint newest_answered_at_;
   bool is_starting_ = true;       // no response has shown a queue yet
   bool is_route_proved_ = false;  // by a trial, so the probes are out of date
-  Duration jitter_;  // the most by which a response was slower than one that caught up with it
+  Duration jitter_;    // the most by which a response was slower than one that caught up with it
   Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
   // Round trips:
   Duration probed_ = Duration::Max();

@@ -110,8 +110,9 @@ void Pacing::Reserve(const Window& fragments, size_t max, Flight* flight) {
   size_t lacking = 0;
   for (size_t i = fragments.next; i < count && lacking <= flight->burst; ++i)
     lacking += fragments.Lacks(i) ? 1 : 0;
-  window.Reserve(std::min<size_t>(lacking, flight->burst), /*is_last=*/lacking <= flight->burst,
-                 &flight->reservation);
+  const bool is_announced = flight->is_known && !flight->has_spoken;
+  const bool is_last = lacking <= flight->burst && !is_announced;
+  window.Reserve(std::min<size_t>(lacking, flight->burst), is_last, &flight->reservation);
 }
 
 void Pacing::Release(Flight* flight) {

@@ -202,25 +202,68 @@ TEST_F(CongestionWindowTest, HasNoMoreEventsThanOlderAgentsAssemble) {
   EXPECT_TRUE(window_.is_full());
 }
 
-TEST_F(CongestionWindowTest, HasMoreEventsOnALongRouteIfTheyAreEnding) {
-  const auto events_max = [](int64_t millis, bool is_last) {
-    CongestionWindow window;
-    window.SetProbedRoundTrip(Duration::Millis(millis));
-    CongestionWindow::Reservation first;
+// The events that fit into a window after these responses and losses.
+size_t EventsMax(int64_t millis, bool is_last, int responses, int losses = 0) {
+  CongestionWindow window;
+  window.SetProbedRoundTrip(Duration::Millis(millis));
+  for (int i = 0; i < responses + losses; ++i) {
+    CongestionWindow::Reservation answered;
     window.AddEvent();
-    window.Reserve(64, is_last, &first);
-    window.OnFragmentsAnswered(first, Duration::Millis(millis), TimePoint());
-    window.RemoveEvent(&first);
-    while (!window.is_full()) {
-      CongestionWindow::Reservation next;
-      window.AddEvent();
-      window.Reserve(2, is_last, &next);
-    }
-    return window.events();
-  };
-  EXPECT_EQ(events_max(40, /*is_last=*/true), 128u);
-  EXPECT_EQ(events_max(40, /*is_last=*/false), 32u);
-  EXPECT_EQ(events_max(1, /*is_last=*/true), 32u);
+    window.Reserve(64, is_last, &answered);
+    if (i >= responses) window.Reserve(64, is_last, &answered);
+    window.OnFragmentsAnswered(answered, Duration::Millis(millis), TimePoint());
+    window.RemoveEvent(&answered);
+  }
+  while (!window.is_full()) {
+    CongestionWindow::Reservation next;
+    window.AddEvent();
+    window.Reserve(2, is_last, &next);
+  }
+  return window.events();
+}
+
+TEST_F(CongestionWindowTest, HasMoreEventsOnALongRouteIfTheyAreEnding) {
+  EXPECT_EQ(EventsMax(40, /*is_last=*/true, /*responses=*/200), 125u);
+  EXPECT_EQ(EventsMax(40, /*is_last=*/false, /*responses=*/200), 32u);
+  EXPECT_EQ(EventsMax(1, /*is_last=*/true, /*responses=*/200), 32u);
+}
+
+TEST_F(CongestionWindowTest, ResponsesAllowMoreEventsAndLossesFewer) {
+  EXPECT_EQ(EventsMax(40, /*is_last=*/true, /*responses=*/20), 52u);
+  EXPECT_EQ(EventsMax(40, /*is_last=*/true, /*responses=*/20, /*losses=*/1), 36u);
+  EXPECT_EQ(EventsMax(40, /*is_last=*/true, /*responses=*/200, /*losses=*/6), 32u);
+}
+
+TEST_F(CongestionWindowTest, AnEventWithALossCountsFully) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  CongestionWindow::Reservation reservations[31];
+  for (auto& each : reservations) {
+    window_.AddEvent();
+    window_.Reserve(2, /*is_last=*/true, &each);
+    window_.OnFragmentsAnswered(each, Duration::Millis(40), now_);
+  }
+  EXPECT_FALSE(window_.is_full());
+  for (auto& each : reservations) window_.Reserve(1, /*is_last=*/true, &each);
+  EXPECT_TRUE(window_.is_full());
+}
+
+TEST_F(CongestionWindowTest, AQueueAllowsNoMoreEvents) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(40);
+  for (int i = 0; i < 50; ++i) {
+    CongestionWindow::Reservation answered;
+    window_.AddEvent();
+    window_.Reserve(200, /*is_last=*/true, &answered);
+    window_.OnFragmentsAnswered(answered, Duration::Millis(i % 2 == 0 ? 70 : 95), now_);
+    now_ = now_ + Duration::Millis(10);
+    window_.RemoveEvent(&answered);
+  }
+  while (!window_.is_full()) {
+    CongestionWindow::Reservation next;
+    window_.AddEvent();
+    window_.Reserve(2, /*is_last=*/true, &next);
+  }
+  EXPECT_EQ(window_.events(), 32u);
 }
 
 TEST_F(CongestionWindowTest, AQueuedHaveIsFollowedByOneFragmentUnlessTheLinkIsFast) {
