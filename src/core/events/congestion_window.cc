@@ -96,7 +96,8 @@ Duration CongestionWindow::BaseRoundTrip() const {
                                 ? std::min(quickest_, kUnprobedMax)
                                 : std::min(probed_, quickest_ + kProbedExcessMax);
   const Duration usual = is_route_proved_ ? std::max(expected, quickest_) : expected;
-  return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
+  const Duration jitter = std::max(jitter_, bunching_);
+  return jitter > kSteady ? std::max(usual, quickest_ + jitter) : usual;
 }
 
 // A slow link keeps its packets in order, and needs time for each. So its queue cannot be the
@@ -106,7 +107,7 @@ void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round
   if (answered.order > newest_answered_) {
     // A single fragment can be too short to take any time.
     if (answered.fragments > 1 && now < newest_answered_at_ + kTogether)
-      jitter_ = std::clamp(of_newest_answered_ - round_trip, jitter_, kLongQueue);
+      bunching_ = std::clamp(of_newest_answered_ - round_trip, bunching_, kLongQueue);
     newest_answered_ = answered.order;
     newest_answered_at_ = now;
     of_newest_answered_ = round_trip;
@@ -127,7 +128,7 @@ void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_t
   if (!route) return;
   is_route_proved_ = true;
   quickest_ = *route;
-  jitter_ = Duration();
+  jitter_ = bunching_ = Duration();
   size_ = std::min(std::max(size_, answered.in_transit), size_max_);
 }
 
@@ -188,6 +189,7 @@ void CongestionWindow::CountLoss(const Reservation& reservation, size_t lost) {
   }
   if (round_.sent >= std::max(kModestSize, std::min(round_.peak, size_))) {
     const Round round = std::exchange(round_, {.after = round_.after});
+    bunching_ -= bunching_ / 8;  // a busy host causes it too, but only now and then
     if (round.lost * 100 > round.sent * kLossPercentMax) {
       const size_t tried = std::min(round.peak, size_max_);
       size_max_ = std::max({tried * (round.sent - round.lost) / round.sent, tried / 4, kSizeMin});

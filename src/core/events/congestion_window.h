@@ -104,7 +104,8 @@ class CongestionWindow {
   TimePoint newest_answered_at_;
   bool is_starting_ = true;       // no response has shown a queue yet
   bool is_route_proved_ = false;  // by a trial, so the probes are out of date
-  Duration jitter_;    // the most by which a response was slower than one that caught up with it
+  Duration jitter_;    // the most by which a response was slower than one that overtook it
+  Duration bunching_;  // the same for one that arrived together with it
   Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
   // Round trips:
   Duration probed_ = Duration::Max();

@@ -96,6 +96,19 @@ TEST_F(CongestionWindowTest, TheDelayOfResponsesThatArriveTogetherIsNoQueue) {
   EXPECT_TRUE(sees_queue(1, Duration::Micros(100)));
 }
 
+TEST_F(CongestionWindowTest, ForgetsResponsesThatArrivedTogetherOnlyOnce) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  window_.AddEvent();
+  for (const int64_t millis : {240, 40}) {
+    window_.Reserve(4, /*is_last=*/false, &reservation_);
+    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis), now_);
+  }
+  for (int i = 0; i < 3; ++i) RoundTripAtRate(15'000);
+  EXPECT_GE(size(), 20u);
+  for (int i = 0; i < 100; ++i) RoundTripAtRate(15'000);
+  EXPECT_LE(size(), 14u);
+}
+
 TEST_F(CongestionWindowTest, ConcurrentEventsGetAShorterQueue) {
   window_.SetProbedRoundTrip(Duration::Millis(40));
   window_.AddEvent();
