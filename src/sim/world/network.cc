@@ -270,6 +270,14 @@ bool Network::PassLines(TimePoint now, int from, int to, size_t bytes, Duration*
          PassLine(at_ingress, bytes, ingress, delay);
 }
 
+void Network::AddJitter(TimePoint now, int from, int to, Duration* delay) {
+  if (link_jitter_ == Duration() || At(from).zone == At(to).zone) return;
+  const Duration jitter = Duration::Micros(latency_rng_.Between(0, link_jitter_.micros()));
+  TimePoint& arrival = links_[{At(from).zone, At(to).zone}].last_arrival;
+  arrival = std::max(arrival + Duration::Micros(1), now + *delay + jitter);
+  *delay = arrival - now;
+}
+
 Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string_view bytes) {
   Fate fate;
   ++counts_.datagrams;
@@ -288,6 +296,7 @@ Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string
   }
   fate.delay[0] = Latency(from, to);
   if (!PassLines(now, from, to, bytes.size(), &fate.delay[0])) return fate;
+  AddJitter(now, from, to, &fate.delay[0]);
   fate.copies = 1;
   if (config_.duplicate_ppm > 0 && duplicate_rng_.Chance(config_.duplicate_ppm, kPpm)) {
     ++counts_.duplicated;
@@ -326,7 +335,9 @@ bool Network::SegmentPasses(TimePoint now, int from, int to, std::string_view by
     return false;
   }
   *delay = Latency(from, to);
-  return PassLines(now, from, to, bytes.size(), delay);
+  if (!PassLines(now, from, to, bytes.size(), delay)) return false;
+  AddJitter(now, from, to, delay);
+  return true;
 }
 
 }  // namespace muster::sim

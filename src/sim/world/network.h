@@ -127,6 +127,8 @@ class Network {
   void SetZone(int host, int zone) { hosts_.at(static_cast<size_t>(host)).zone = zone; }
   // Any two zones have a link of their own. It has this delay and this rate each way.
   void SetLinks(Duration delay, const LinkRate& rate = {});
+  // Those links delay each packet by up to `max` more, but keep the order, as a radio link does.
+  void SetLinkJitter(Duration max) { link_jitter_ = max; }
 
   // ---- Queries ----
   bool Blocked(int from, int to, Transports transport) const;
@@ -176,6 +178,7 @@ class Network {
     Duration delay;
     LinkRate rate;
     TimePoint busy_until;
+    TimePoint last_arrival;  // with jitter
   };
   struct Host {
     int zone = 0;
@@ -199,6 +202,7 @@ class Network {
   bool PassLines(TimePoint now, int from, int to, size_t bytes, Duration* delay);
   bool PassLink(TimePoint at, int from, int to, size_t bytes, Duration* delay);
   bool PassLine(TimePoint at, size_t bytes, Line* line, Duration* delay);
+  void AddJitter(TimePoint now, int from, int to, Duration* delay);
 
   NetworkConfig config_;
   Rng latency_rng_;
@@ -211,6 +215,7 @@ class Network {
   bool has_lossy_hosts_ = false;  // some host has had its own loss
   bool has_slow_lines_ = false;   // some host has had a delay or a rate
   Duration link_delay_;
+  Duration link_jitter_;
   LinkRate link_rate_;
   std::map<std::pair<int, int>, Line> links_;  // by the zones of sender and receiver
   std::vector<CutSet> cuts_;
