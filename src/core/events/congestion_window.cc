@@ -24,8 +24,10 @@ constexpr Duration kProbedExcessMax = Duration::Millis(100);
 constexpr Duration kUnprobedMax = Duration::Millis(60);
 // Round trips that differ by less have met no queue. On a slow link, one fragment takes longer.
 constexpr Duration kSteady = Duration::Millis(10);
-// Responses within this time have arrived together. A fragment takes as long at 20 Mbit/s.
-constexpr Duration kTogether = Duration::Micros(500);
+// A window may hold this multiple of the fragments that were acknowledged at once, up to this
+// delay.
+constexpr int64_t kAggregates = 8;
+constexpr Duration kAggregatedDelayMax = Duration::Millis(500);
 // Random loss stays below this on any link that is usable.
 constexpr size_t kLossPercentMax = 40;
 // Up to this round trip, kEventsMax does not limit the rate, and it protects the socket's buffer.
@@ -37,6 +39,10 @@ constexpr size_t kExtraEventsPerLoss = 16;
 // A single round trip up to this can be a route that the probes have not seen yet.
 constexpr Duration kLongRoute = Duration::Millis(400);
 constexpr Duration kTimeoutMax = Duration::Seconds(1);
+
+Duration PaceOf(const CongestionWindow::Reservation& answered, Duration round_trip) {
+  return round_trip / static_cast<int64_t>(std::max<size_t>(answered.in_transit, 1));
+}
 
 }  // namespace
 
@@ -96,20 +102,14 @@ Duration CongestionWindow::BaseRoundTrip() const {
                                 ? std::min(quickest_, kUnprobedMax)
                                 : std::min(probed_, quickest_ + kProbedExcessMax);
   const Duration usual = is_route_proved_ ? std::max(expected, quickest_) : expected;
-  const Duration jitter = std::max(jitter_, bunching_);
-  return jitter > kSteady ? std::max(usual, quickest_ + jitter) : usual;
+  return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
 }
 
-// A slow link keeps its packets in order, and needs time for each. So its queue cannot be the
-// reason why later fragments have overtaken earlier ones, or have caught up with them.
-void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round_trip,
-                                     TimePoint now) {
+// A slow link keeps its packets in order. So its queue cannot be the reason why later fragments
+// have overtaken earlier ones.
+void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round_trip) {
   if (answered.order > newest_answered_) {
-    // A single fragment can be too short to take any time.
-    if (answered.fragments > 1 && now < newest_answered_at_ + kTogether)
-      bunching_ = std::clamp(of_newest_answered_ - round_trip, bunching_, kLongQueue);
     newest_answered_ = answered.order;
-    newest_answered_at_ = now;
     of_newest_answered_ = round_trip;
   } else if (answered.order < newest_answered_) {
     jitter_ = std::clamp(round_trip - of_newest_answered_, jitter_, kLongQueue);
@@ -120,7 +120,7 @@ void CongestionWindow::MeasureJitter(const Reservation& answered, Duration round
 void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_trip,
                                    bool is_delayed) {
   // A small window that delivers at its best rate is filling a slow link.
-  const Duration pace = round_trip / static_cast<int64_t>(std::max<size_t>(answered.in_transit, 1));
+  const Duration pace = PaceOf(answered, round_trip);
   best_pace_ = std::min(best_pace_, pace);
   const bool is_stalled = is_delayed && (is_fast() || pace > best_pace_ * 5 / 4);
   const std::optional<Duration> route = trial_.OnResponse(
@@ -128,17 +128,15 @@ void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_t
   if (!route) return;
   is_route_proved_ = true;
   quickest_ = *route;
-  jitter_ = bunching_ = Duration();
+  jitter_ = Duration();
   size_ = std::min(std::max(size_, answered.in_transit), size_max_);
 }
 
 // After mere reordering, an event is complete before its repeated fragments are answered. So only a
 // loss counts here.
-void CongestionWindow::AdaptExtraEvents(const Reservation& answered, Duration queue) {
+void CongestionWindow::AdaptExtraEvents(const Reservation& answered) {
   if (answered.is_repeated) {
     extra_events_ -= std::min(extra_events_, kExtraEventsPerLoss);
-  } else if (queue > kShortQueue && trial_.size() == 0) {
-    extra_events_ -= std::min<size_t>(extra_events_, 1);  // more would only lengthen the queue
   } else if (answered.is_last) {
     extra_events_ = std::min(extra_events_ + 1, kExtraEventsMax);
   }
@@ -146,14 +144,15 @@ void CongestionWindow::AdaptExtraEvents(const Reservation& answered, Duration qu
 
 void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip,
                                            TimePoint now) {
-  MeasureJitter(reservation, round_trip, now);
+  MeasureJitter(reservation, round_trip);
+  aggregation_.OnResponse(reservation.fragments, PaceOf(reservation, round_trip), now);
   // The route can have become longer than the probes say.
   const bool is_steady = round_trip - kSteady < quickest_ && quickest_ < round_trip + kSteady;
   const Duration base = std::min(is_steady ? quickest_ : BaseRoundTrip(), round_trip);
   const Duration queue = std::max(round_trip - base, Duration::Micros(1));
   quickest_ = std::min(quickest_, round_trip);
   latest_ = round_trip;
-  AdaptExtraEvents(reservation, queue);
+  AdaptExtraEvents(reservation);
   if (queue > kShortQueue) is_starting_ = false;
 
   // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
@@ -164,8 +163,11 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
     return sent * (spread + target).micros() / (spread + queue).micros();
   };
   const Duration long_queue = events_ > 1 ? kLongQueue : kLongQueueOfOne;
-  const int64_t size = std::min({std::max<int64_t>(size_for(base + kShortQueue), kModestSize),
-                                 size_for(long_queue), sent * kGrowthMax});
+  const int64_t by_queue =
+      std::min(std::max<int64_t>(size_for(base + kShortQueue), kModestSize), size_for(long_queue));
+  const int64_t by_aggregation = std::min(
+      static_cast<int64_t>(aggregation_.largest()) * kAggregates, size_for(kAggregatedDelayMax));
+  const int64_t size = std::min(std::max(by_queue, by_aggregation), sent * kGrowthMax);
   const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
   size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
   CountLoss(reservation, 0);
@@ -189,7 +191,7 @@ void CongestionWindow::CountLoss(const Reservation& reservation, size_t lost) {
   }
   if (round_.sent >= std::max(kModestSize, std::min(round_.peak, size_))) {
     const Round round = std::exchange(round_, {.after = round_.after});
-    bunching_ -= bunching_ / 8;  // a busy host causes it too, but only now and then
+    aggregation_.Decay();
     if (round.lost * 100 > round.sent * kLossPercentMax) {
       const size_t tried = std::min(round.peak, size_max_);
       size_max_ = std::max({tried * (round.sent - round.lost) / round.sent, tried / 4, kSizeMin});

@@ -8,6 +8,7 @@
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
+#include "src/core/events/aggregation.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/route_trial.h"
 
@@ -87,25 +88,24 @@ class CongestionWindow {
   // The round trip without a queue.
   Duration BaseRoundTrip() const;
   void CountLoss(const Reservation& reservation, size_t lost);
-  void MeasureJitter(const Reservation& answered, Duration round_trip, TimePoint now);
-  void AdaptExtraEvents(const Reservation& answered, Duration queue);
+  void MeasureJitter(const Reservation& answered, Duration round_trip);
+  void AdaptExtraEvents(const Reservation& answered);
   void FollowRoute(const Reservation& answered, Duration round_trip, bool is_delayed);
 
   size_t size_ = kFirstSize;
   size_t size_max_ = std::numeric_limits<size_t>::max();  // a larger one has lost fragments
   Round round_;
   RouteTrial trial_;
+  Aggregation aggregation_;
   size_t in_transit_ = 0;
   size_t events_ = 0;
   size_t ending_events_ = 0;  // among them
   size_t extra_events_ = 0;   // so many of those may exceed kEventsMax
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
-  TimePoint newest_answered_at_;
   bool is_starting_ = true;       // no response has shown a queue yet
   bool is_route_proved_ = false;  // by a trial, so the probes are out of date
-  Duration jitter_;    // the most by which a response was slower than one that overtook it
-  Duration bunching_;  // the same for one that arrived together with it
+  Duration jitter_;  // the most by which a response was slower than one that overtook it
   Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
   // Round trips:
   Duration probed_ = Duration::Max();

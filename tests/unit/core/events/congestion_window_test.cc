@@ -30,6 +30,20 @@ class CongestionWindowTest : public ::testing::Test {
     window_.Reserve(64, /*is_last=*/false, &reservation_);
     window_.OnResponseMissed(reservation_, received);
   }
+  // Two events are sent 20 ms apart. The second response takes 240 ms instead of 40.
+  void TwoResponses(size_t second_fragments, Duration gap) {
+    window_.SetProbedRoundTrip(Duration::Millis(40));
+    CongestionWindow::Reservation first, second;
+    window_.AddEvent();
+    window_.AddEvent();
+    window_.Reserve(4, /*is_last=*/false, &first);
+    window_.Reserve(second_fragments, /*is_last=*/false, &second);
+    window_.OnFragmentsAnswered(first, Duration::Millis(260), now_);
+    now_ = now_ + gap;
+    window_.OnFragmentsAnswered(second, Duration::Millis(240) + gap, now_);
+    window_.RemoveEvent(&first);
+    window_.RemoveEvent(&second);
+  }
   // The round trip rises from 40 to 200 ms, and every fourth response is missed.
   Duration QuickestAfterSteadyDelay(size_t lost) {
     window_.SetProbedRoundTrip(Duration::Millis(40));
@@ -79,34 +93,41 @@ TEST_F(CongestionWindowTest, TheDelayOfAnOvertakenResponseIsNoQueue) {
   }
 }
 
-// The second event was sent 100 ms after the first.
-TEST_F(CongestionWindowTest, TheDelayOfResponsesThatArriveTogetherIsNoQueue) {
-  const auto sees_queue = [this](size_t second_fragments, Duration gap) {
-    CongestionWindow window;
-    window.SetProbedRoundTrip(Duration::Millis(20));
-    CongestionWindow::Reservation first, second;
-    window.Reserve(4, /*is_last=*/false, &first);
-    window.Reserve(second_fragments, /*is_last=*/false, &second);
-    window.OnFragmentsAnswered(first, Duration::Millis(250), now_);
-    window.OnFragmentsAnswered(second, Duration::Millis(150) + gap, now_ + gap);
-    return window.BurstAfterHave(Duration::Millis(250), false) == 1;
-  };
-  EXPECT_FALSE(sees_queue(4, Duration::Micros(100)));
-  EXPECT_TRUE(sees_queue(4, Duration::Millis(4)));
-  EXPECT_TRUE(sees_queue(1, Duration::Micros(100)));
+TEST_F(CongestionWindowTest, GrowsDespiteADelayIfResponsesArriveTogether) {
+  TwoResponses(/*second_fragments=*/4, /*gap=*/Duration::Micros(100));
+  EXPECT_EQ(size(), 17u) << "for a delay of 500 ms";
+}
+
+TEST_F(CongestionWindowTest, DoesNotGrowIfTheLinkSpacesTheResponses) {
+  TwoResponses(/*second_fragments=*/4, /*gap=*/Duration::Millis(4));
+  EXPECT_LE(size(), 8u);
+}
+
+TEST_F(CongestionWindowTest, ASingleFragmentNeedsNoTime) {
+  TwoResponses(/*second_fragments=*/1, /*gap=*/Duration::Micros(100));
+  EXPECT_LE(size(), 8u);
 }
 
 TEST_F(CongestionWindowTest, ForgetsResponsesThatArrivedTogetherOnlyOnce) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
+  TwoResponses(/*second_fragments=*/4, /*gap=*/Duration());
+  window_.OnHaveAnswered(Duration::Millis(40));
   window_.AddEvent();
-  for (const int64_t millis : {240, 40}) {
-    window_.Reserve(4, /*is_last=*/false, &reservation_);
-    window_.OnFragmentsAnswered(reservation_, Duration::Millis(millis), now_);
-  }
-  for (int i = 0; i < 3; ++i) RoundTripAtRate(15'000);
+  RoundTripAtRate(15'000);
   EXPECT_GE(size(), 20u);
-  for (int i = 0; i < 100; ++i) RoundTripAtRate(15'000);
+  for (int i = 0; i < 20; ++i) RoundTripAtRate(15'000);
   EXPECT_LE(size(), 14u);
+}
+
+// At 100 Mbit/s, responses are only 280 us apart.
+TEST_F(CongestionWindowTest, AFullFastLinkDoesNotCountAsJitter) {
+  window_.SetProbedRoundTrip(Duration::Millis(1));
+  RoundTrip(1);
+  for (uint64_t order = 10; order < 1'000; ++order) {
+    now_ = now_ + Duration::Micros(280);
+    window_.OnFragmentsAnswered({.fragments = 4, .in_transit = 1'000, .order = order},
+                                Duration::Millis(70), now_);
+  }
+  EXPECT_LT(size(), 400u);
 }
 
 TEST_F(CongestionWindowTest, ConcurrentEventsGetAShorterQueue) {
@@ -258,25 +279,6 @@ TEST_F(CongestionWindowTest, AnEventWithALossCountsFully) {
   EXPECT_FALSE(window_.is_full());
   for (auto& each : reservations) window_.Reserve(1, /*is_last=*/true, &each);
   EXPECT_TRUE(window_.is_full());
-}
-
-TEST_F(CongestionWindowTest, AQueueAllowsNoMoreEvents) {
-  window_.SetProbedRoundTrip(Duration::Millis(40));
-  RoundTrip(40);
-  for (int i = 0; i < 50; ++i) {
-    CongestionWindow::Reservation answered;
-    window_.AddEvent();
-    window_.Reserve(200, /*is_last=*/true, &answered);
-    window_.OnFragmentsAnswered(answered, Duration::Millis(i % 2 == 0 ? 70 : 95), now_);
-    now_ = now_ + Duration::Millis(10);
-    window_.RemoveEvent(&answered);
-  }
-  while (!window_.is_full()) {
-    CongestionWindow::Reservation next;
-    window_.AddEvent();
-    window_.Reserve(2, /*is_last=*/true, &next);
-  }
-  EXPECT_EQ(window_.events(), 32u);
 }
 
 TEST_F(CongestionWindowTest, AQueuedHaveIsFollowedByOneFragmentUnlessTheLinkIsFast) {
