@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/core/events/bundles.h"
+#include "src/core/events/mailer.h"
 
 namespace muster::core::events {
 
@@ -91,7 +92,11 @@ void Receipts::Left(const Sequence& sequence, Duration wait) {
     if (request.event->sequence != sequence) continue;
     ++request.confirmed;
     request.wait = wait;
-    request.ask_at = turn_.now + wait;
+    // A queue or a long route raises `wait`, but delays a question as much as the event before it.
+    // A question that still comes first causes a second copy, which is cheap only for a short
+    // event.
+    const bool is_long = Mailer::IsLong(*request.event);
+    request.ask_at = turn_.now + (is_long ? wait : std::min(wait, Mailer::kNearMax));
     if (request.confirmed >= request.enough) End(i);
     return;
   }
