@@ -16,6 +16,8 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
   const std::vector<Range> parts = roster_.Split(range, kParts);
   const bool is_bundle = IsBundle(*event);
   const bool is_long = !is_bundle && !only_values_ && Mailer::IsLong(*event) && !event->is_large();
+  // The route can have become longer since the last burst.
+  if (is_bundle && bundles_to_.size() == 0) quickest_.fill(Duration::Max());
   bool is_unsent = !is_known && event->sender == turn_.identity.id;
   for (const Range& part : parts) {
     const MemberView* const to = roster_.Draw(part, HostId());

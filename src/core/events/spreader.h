@@ -143,7 +143,7 @@ class Spreader {
   LookupMap<HostId, size_t> bundles_to_;  // open flights of bundles, by `first_to`
   size_t full_members_ = 0;               // that have kBundlesToOne bundles
   Pacing pacing_;
-  // The quickest answer to a bundle from the own zone, and from others.
+  // The quickest answer to a bundle of the current burst, from the own zone and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
 };
