@@ -30,7 +30,10 @@ bool Pacing::AdmitUnpaced(Flight* flight) {
 }
 
 void Pacing::Enqueue(Flight flight, bool holds_sender) {
-  if (holds_sender) unsent_ = flight.event;
+  if (holds_sender) {
+    unsent_ = flight.event;
+    has_unsent_long_route_ = WindowOf(flight.to).quickest() > Mailer::kNearMax;
+  }
   flight.began = turn_.now;
   backlog_.push_back(std::move(flight));
 }

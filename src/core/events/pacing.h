@@ -35,6 +35,7 @@ class Pacing {
   void Prepare(Flight* flight, bool is_silent);
   const std::list<Flight>& backlog() const { return backlog_; }
   bool holds_sender() const { return unsent_ != nullptr; }
+  bool holds_sender_on_long_route() const { return holds_sender() && has_unsent_long_route_; }
 
   // ---- While it lasts ----
   // Adapts the window of `flight.first_to` to that member's response.
@@ -71,6 +72,7 @@ class Pacing {
   std::list<Flight> backlog_;  // oldest first
   // The last own event, until one of its flights begins. So the fastest member sets the pace.
   UserEventRef unsent_;
+  bool has_unsent_long_route_ = false;
 };
 
 }  // namespace muster::core::events

@@ -126,13 +126,19 @@ SendResult Publisher::Send(Draft draft) {
   return result;
 }
 
+// On a long route, a stream that has turned to bundles might never catch up, because few of them
+// are in transit at a time. Shorter events must share datagrams, or they would need too many.
+bool Publisher::MayBeginBundle(const UserEvent& event) const {
+  if (is_queue_paced_ && Mailer::FragmentsMax(event) > 2) return false;
+  return !only_values_ && tools_.view.table().level() >= wire::Level::kFourth;
+}
+
 bool Publisher::SendNext() {
   UserEventRef first = parts_.outgoing.Take();
   if (first == nullptr) return false;
   std::vector<UserEventRef> run = {std::move(first)};
   const bool is_alone = tools_.view.others_up() == 0;
-  if (!only_values_ && !is_alone && tools_.view.table().level() >= wire::Level::kFourth)
-    parts_.outgoing.TakeMore(&run);
+  if (!is_alone && MayBeginBundle(*run.front())) parts_.outgoing.TakeMore(&run);
   for (const UserEventRef& event : run) parts_.delivery.Move(*event);
   parts_.spreader.Cover(run.size() == 1 ? run.back() : Bundle(run), Range(), false);
   if (is_alone) untold_ = run.back();
@@ -146,6 +152,8 @@ bool Publisher::SendNext() {
 void Publisher::Pump() {
   while (parts_.spreader.HasRoom() && SendNext()) {
   }
+  is_queue_paced_ =
+      parts_.spreader.WaitsForLongRoute() || (is_queue_paced_ && parts_.outgoing.size() > 0);
   parts_.confirmations.Run();
   while (parts_.spreader.HasRoom()) {
     const std::optional<Receipts::Question> question = parts_.receipts.Take();

@@ -60,11 +60,14 @@ class Publisher {
   absl::Status Validate(Draft* draft) const;
   // Sends one queued event, or one batch of small events. Returns false if none is ready.
   bool SendNext();
+  bool MayBeginBundle(const UserEvent& event) const;
 
   GuestTools tools_;
   const bool only_values_;
   Parts parts_;
   UserEventRef untold_;  // the last event that was published while no peer was up
+  // The queued events have waited for the congestion window of a long route.
+  bool is_queue_paced_ = false;
 };
 
 }  // namespace muster::core::events

@@ -87,6 +87,8 @@ class Spreader {
   UserEventRef OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
   bool HasRoom() const { return load_ < window_ && full_members_ == 0 && !pacing_.holds_sender(); }
+  // Whether own events wait for the congestion window of a member that is not near.
+  bool WaitsForLongRoute() const { return pacing_.holds_sender_on_long_route(); }
 
   bool GoesByZones() { return roster_.has_zones(); }
 
