@@ -356,12 +356,11 @@ void Spreader::OnSilence(uint32_t number) {
 Duration Spreader::TimeoutOf(const Flight& flight) const {
   const Duration hop_time = mailer_.TimeoutTo(flight.to);
   if (!flight.is_paced && flight.is_distant()) return std::max(hop_time, DistantTimeout(flight));
-  // Near members of the same zone keep the hop time below the round trip of a distant one. Only the
-  // first try waits for it, or a crashed member would stall the sender.
-  if (IsBundle(*flight.event) && flight.tries == 1 && !IsSilent(flight.to) &&
-      !roster_.IsWide(flight.range)) {
+  // Near members of the same zone keep the hop time below the round trip of a distant one, so all
+  // tries could end before its response to the first.
+  if (IsBundle(*flight.event) && flight.tries == Flight::kTriesMax) {
     if (const MemberView* const to = view_.Find(flight.to))
-      return std::max(hop_time, SmoothedRtt(*to) + SmoothedRtt(*to) / 8);
+      return std::max(hop_time, flight.began + SmoothedRtt(*to) * 9 / 8 - flight.sent);
   }
   if (!flight.is_paced) return hop_time;
   // Any member of a wide range may do, so a slow one is not worth waiting for.
