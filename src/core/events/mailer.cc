@@ -58,28 +58,39 @@ uint64_t Mailer::FarZoneOf(const HostId& member) const {
   return zone == ZoneKey(view_.table().self()) ? 0 : zone;
 }
 
-MemberView& Mailer::TimesOf(uint64_t zone) {
+Mailer::Link& Mailer::LinkTo(uint64_t zone) {
   const auto known = std::ranges::find(links_, zone, &Link::zone);
-  if (known != links_.end()) return known->times;
+  if (known != links_.end()) return *known;
   // Beyond the zones that a tree can have, all share one entry.
-  if (links_.size() == Roster::kZonesMax) return links_.back().times;
-  MemberView& times = links_.emplace_back(Link{zone}).times;
+  if (links_.size() == Roster::kZonesMax) return links_.back();
+  Link& link = links_.emplace_back(Link{zone});
   for (const MemberView& member : view_.table().all()) {
     if (SmoothedRtt(member) != Duration() && ZoneKey(member) == zone)
-      AddRttSample(SmoothedRtt(member), &times);
+      AddRttSample(SmoothedRtt(member), &link.times);
   }
-  return times;
+  return link;
 }
 
 Duration Mailer::HopTimeTo(const HostId& member) {
   const uint64_t zone = FarZoneOf(member);
-  return zone == 0 ? hop_time() : HopTimeOf(TimesOf(zone));
+  return zone == 0 ? hop_time() : HopTimeOf(LinkTo(zone).times);
 }
 
 void Mailer::AddRoundTripTo(const HostId& member, Duration round_trip) {
   const uint64_t zone = FarZoneOf(member);
-  zone == 0 ? AddRoundTrip(round_trip) : AddRttSample(round_trip, &TimesOf(zone));
-  if (zone == 0 && SmoothedRttOf(member) <= kNearMax) AddRttSample(round_trip, &near_times_);
+  if (zone == 0) {
+    AddRoundTrip(round_trip);
+    if (SmoothedRttOf(member) <= kNearMax) AddRttSample(round_trip, &near_times_);
+  } else {
+    Link& link = LinkTo(zone);
+    AddRttSample(round_trip, &link.times);
+    link.answered = turn_.now;
+  }
+}
+
+bool Mailer::IsFarZoneSilentSince(const HostId& member, TimePoint since) {
+  const uint64_t zone = FarZoneOf(member);
+  return zone != 0 && LinkTo(zone).answered < since;
 }
 
 Duration Mailer::TimeoutTo(const HostId& member) {

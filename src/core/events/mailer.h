@@ -47,6 +47,8 @@ class Mailer : public GuestMailer {
   Duration HopTimeTo(const HostId& member);
   void AddRoundTripTo(const HostId& member, Duration round_trip);
   Duration LongestHopTime();
+  // Whether the member is in another zone, from which no round trip was added since then.
+  bool IsFarZoneSilentSince(const HostId& member, TimePoint since);
   // As HopTimeTo(), but distant members of the own zone do not raise it for a near one.
   Duration TimeoutTo(const HostId& member);
 
@@ -54,9 +56,10 @@ class Mailer : public GuestMailer {
   struct Link {
     uint64_t zone = 0;
     MemberView times = {};  // only its round-trip fields are used
+    TimePoint answered = TimePoint();
   };
   uint64_t FarZoneOf(const HostId& member) const;  // 0: it is near, or unknown
-  MemberView& TimesOf(uint64_t zone);
+  Link& LinkTo(uint64_t zone);
   Duration SmoothedRttOf(const HostId& member) const;  // of its probes; zero: unknown
 
   Turn& turn_;

@@ -364,9 +364,17 @@ Duration Spreader::TimeoutOf(const Flight& flight) const {
   }
   if (!flight.is_paced) return hop_time;
   // Any member of a wide range may do, so a slow one is not worth waiting for.
-  if (!flight.has_spoken && roster_.IsWide(flight.range)) return hop_time;
+  if (!flight.has_spoken && roster_.IsWide(flight.range))
+    return MayBeQueued(flight) ? std::max(hop_time, kQueuedTimeout) : hop_time;
   const int doublings = flight.is_distant() ? std::max<int>(flight.tries - kQuickTries, 0) : 0;
   return std::max({hop_time, pacing_.TimeoutOf(flight), Mailer::kPatienceMin * (1 << doublings)});
+}
+
+// All members of a far zone share one link. If the flight ended, the next one would join its queue,
+// and no response would ever come in time to raise the hop time.
+bool Spreader::MayBeQueued(const Flight& flight) const {
+  return flight.tries == kMembersTried && !pacing_.backlog().empty() &&
+         mailer_.IsFarZoneSilentSince(flight.to, flight.began);
 }
 
 Duration Spreader::DistantTimeout(const Flight& flight) const {

@@ -59,6 +59,7 @@ class Spreader {
   static constexpr Duration kQueueMax = Duration::Millis(20);
   // After these tries, a paced flight to a single member doubles its timeout with each further one.
   static constexpr uint8_t kQuickTries = 3;
+  static constexpr Duration kQueuedTimeout = Duration::Seconds(1);  // see MayBeQueued
 
   // With `only_values` (see Start), long events are announced first. Services are published at
   // startup, when many members would drop the fragments because they do not know the sender yet.
@@ -125,6 +126,8 @@ class Spreader {
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
   Duration TimeoutOf(const Flight& flight) const;
+  // Whether this is the last try of a flight in a burst, and its far zone has not responded to any.
+  bool MayBeQueued(const Flight& flight) const;
   // The timeout according to the probes of the flight's member. Zero: the flight is not direct.
   Duration DistantTimeout(const Flight& flight) const;
   bool IsFull(const HostId& member) const;
