@@ -200,6 +200,26 @@ TEST_P(CongestionTest, AStreamOfManyEventsKeepsUpWithADistantZone) {
   EXPECT_LE(Stream(2'000, round_trip), 1'000);
 }
 
+// The first events wait for the window. As bundles, only 48 of them could be in transit, not 60.
+TEST_P(CongestionTest, AStreamOfManyEventsKeepsUpWithADistantMember) {
+  const Duration round_trip = Duration::Millis(300);
+  Start(2, 1, Site::kUntagged, {}, round_trip);
+  EXPECT_LE(Stream(2'000, round_trip), 1'000);
+}
+
+TEST_P(CongestionTest, AStreamOfManyEventsAdaptsToALongerRoute) {
+  Start(2, 1, Site::kUntagged, {}, Duration::Millis(150));
+  EXPECT_LE(Stream(2'000, Duration::Millis(250)), 1'000);
+}
+
+// With only 4 bundles in transit, the second burst would take 3.3 s.
+TEST_P(CongestionTest, BundlesAdaptToARouteThatBecameLongerSinceTheLastBurst) {
+  Start(2, 1, Site::kUntagged, {});
+  Deliver(0, 200, 100);
+  cluster_.network().SetLinks(Duration::Millis(75));
+  EXPECT_LE(Deliver(0, 5'000, 100), 2'700);
+}
+
 // Each event needs two round trips, so 39 are in transit at a time.
 TEST_P(CongestionTest, AStreamOfLongerEventsKeepsUpWithADistantZone) {
   const Duration round_trip = Duration::Millis(390);
@@ -236,6 +256,48 @@ TEST_P(CongestionTest, SuddenJitterIsNotMistakenForCongestion) {
   Start(2, 0, Site::kUntagged, {});
   cluster_.network().SetLatency(LatencyModel::Uniform(Duration::Millis(15), Duration::Millis(165)));
   EXPECT_LE(Deliver(0, 30, 60'000), 4'000);
+}
+
+// 1.0.0 needs 1 s.
+TEST_P(CongestionTest, JitterThatKeepsTheOrderIsNotMistakenForCongestion) {
+  cluster_.network().SetLinkJitter(Duration::Millis(80));
+  Start(2, 1, Site::kUntagged, {}, Duration::Millis(10));
+  int64_t millis = 0;
+  for (int burst = 0; burst < 5; ++burst) millis += Deliver(0, 30, 60'000);
+  EXPECT_LE(millis / 5, 1'100);
+}
+
+// The link needs 2.8 s for the burst.
+TEST_P(CongestionTest, JitterDoesNotHideASlowLink) {
+  cluster_.network().SetLinkJitter(Duration::Millis(50));
+  Start(2, 1, Site::kUntagged, {250'000, 500'000});
+  EXPECT_LE(Deliver(0, 20, 30'000), 4'000);
+  EXPECT_EQ(Suspicions(), 0u);
+}
+
+// The first event needs 240 ms, which is longer than three hop times. One copy needs 2.8 s.
+TEST_P(CongestionTest, ABurstWaitsForTheFirstResponseOfASlowZoneNearby) {
+  Start(8, 4, Site::kZone, k256Kbit, Duration::Millis(20));
+  EXPECT_LE(Deliver(0, 12, 6'500), 10'000);
+}
+
+// Each event passes a queue of about 130 ms, and the question for its receipt follows it closely.
+TEST_P(CongestionTest, AReceiptBesideABurstTakesOneRoundTrip) {
+  Start(3, 1, Site::kUntagged, {250'000, 500'000});
+  bool is_confirmed = false;
+  cluster_.events().SetListener([&](int, const core::EventReport& report) {
+    if (report.kind == core::EventReport::Kind::kReceipts) is_confirmed = report.missing.empty();
+  });
+  cluster_.bursts().Send(0, audience_.Next(0, 60, 16'000));
+  for (int event = 0; event < 5; ++event) {
+    cluster_.RunFor(Duration::Millis(300));
+    core::events::Draft draft = audience_.Next(1, 1).front();
+    draft.receipts = 3;
+    draft.patience = Duration::Seconds(5);
+    is_confirmed = false;
+    ASSERT_TRUE(cluster_.events().Send(1, draft).status.ok());
+    ASSERT_TRUE(cluster_.RunUntil([&] { return is_confirmed; }, Duration::Millis(250))) << event;
+  }
 }
 
 // The values need 3.3 s.
