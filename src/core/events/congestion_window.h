@@ -49,6 +49,9 @@ class CongestionWindow {
   // The fragments that may replace those of this reservation. It is at least 1, so an event that
   // has begun never has to wait.
   size_t RoomFor(const Reservation& reservation) const;
+  // The most fragments for one of several events. If a lost response blocked a large part of the
+  // window, the link would be idle until its timeout.
+  size_t share() const { return std::max(limit() / std::max<size_t>(events_, 1), kFirstSize); }
   // `is_last`: the member lacks no other fragments of the event.
   void Reserve(size_t fragments, bool is_last, Reservation* reservation);
 

@@ -108,7 +108,8 @@ void Pacing::Reserve(const Window& fragments, size_t max, Flight* flight) {
     flight->first_to = flight->to;
   }
   CongestionWindow& window = WindowOf(flight->to);
-  flight->burst = static_cast<uint8_t>(std::min(max, window.RoomFor(flight->reservation)));
+  flight->burst =
+      static_cast<uint8_t>(std::min({max, window.share(), window.RoomFor(flight->reservation)}));
   const size_t count = Mailer::FragmentsMax(*flight->event);
   size_t lacking = 0;
   for (size_t i = fragments.next; i < count && lacking <= flight->burst; ++i)
