@@ -32,7 +32,8 @@ bool Pacing::AdmitUnpaced(Flight* flight) {
 void Pacing::Enqueue(Flight flight, bool holds_sender) {
   if (holds_sender) {
     unsent_ = flight.event;
-    has_unsent_long_route_ = WindowOf(flight.to).quickest() > Mailer::kNearMax;
+    const Duration route = WindowOf(flight.to).quickest();
+    has_unsent_long_route_ = route > Mailer::kNearMax && route != Duration::Max();
   }
   flight.began = turn_.now;
   backlog_.push_back(std::move(flight));
