@@ -54,7 +54,7 @@ void Spreader::Enqueue(Flight flight, bool holds_sender) {
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
-  if (member == nullptr || !mailer_.CanRead(to, *event)) return;
+  if (member == nullptr || !mailer_.CanRead(to, *event) || IsAsking(request, to)) return;
   Flight flight{.event = event,
                 .range = {to.hi, to.hi},
                 .is_known = true,
@@ -63,6 +63,12 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
   if (request != 0 || event->is_large()) return Begin(std::move(flight));
   std::erase(silent_, flight.to);  // it has just sent a pull
   Enqueue(std::move(flight), /*holds_sender=*/false);
+}
+
+bool Spreader::IsAsking(uint64_t request, const HostId& to) const {
+  return request != 0 && !flights_.All([&](uint32_t, const Flight& flight) {
+    return flight.request != request || flight.to != to || flight.is_distant();
+  });
 }
 
 void Spreader::AskSenderAboutTree(uint32_t number, const Flight& flight) {
@@ -380,6 +386,8 @@ bool Spreader::MayBeQueued(const Flight& flight) const {
 Duration Spreader::DistantTimeout(const Flight& flight) const {
   const MemberView* const to = view_.Find(flight.to);
   if (!flight.is_direct() || to == nullptr) return Duration();
+  // Probes show a new queue only after many seconds, and a late receipt is as good as any.
+  if (flight.request != 0) return kQueuedTimeout;
   // In a large cluster, a member never probes most of the others.
   if (SmoothedRtt(*to) == Duration()) return std::min(flight.quickest, Mailer::kPatienceMax) * 2;
   return SmoothedRtt(*to) + AckTimeout(*to, Duration(), Mailer::kPatienceMax);

@@ -59,7 +59,8 @@ class Spreader {
   static constexpr Duration kQueueMax = Duration::Millis(20);
   // After these tries, a paced flight to a single member doubles its timeout with each further one.
   static constexpr uint8_t kQuickTries = 3;
-  static constexpr Duration kQueuedTimeout = Duration::Seconds(1);  // see MayBeQueued
+  // How long a response may take on a link whose queue has not been measured.
+  static constexpr Duration kQueuedTimeout = Duration::Seconds(1);
 
   // With `only_values` (see Start), long events are announced first. Services are published at
   // startup, when many members would drop the fragments because they do not know the sender yet.
@@ -100,6 +101,8 @@ class Spreader {
  private:
   // Begins a paced flight as soon as its member's window has room.
   void Enqueue(Flight flight, bool holds_sender);
+  // Whether an earlier question for this receipt is still being repeated by its own flight.
+  bool IsAsking(uint64_t request, const HostId& to) const;
   void AskSenderAboutTree(uint32_t number, const Flight& flight);
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
@@ -128,7 +131,7 @@ class Spreader {
   Duration TimeoutOf(const Flight& flight) const;
   // Whether this is the last try of a flight in a burst, and its far zone has not responded to any.
   bool MayBeQueued(const Flight& flight) const;
-  // The timeout according to the probes of the flight's member. Zero: the flight is not direct.
+  // How long to wait for a distant member after the last try. Zero: the flight is not direct.
   Duration DistantTimeout(const Flight& flight) const;
   bool IsFull(const HostId& member) const;
   void MarkSilent(const HostId& member);
