@@ -124,7 +124,7 @@ void CongestionWindow::FollowRoute(const Reservation& answered, Duration round_t
   best_pace_ = std::min(best_pace_, pace);
   const bool is_stalled = is_delayed && (is_fast() || pace > best_pace_ * 5 / 4);
   const std::optional<Duration> route = trial_.OnResponse(
-      {round_trip, is_stalled, answered.in_transit, answered.order, reservations_}, size_);
+      {round_trip, is_stalled, answered.in_transit, answered.order, reservations_});
   if (!route) return;
   is_route_proved_ = true;
   quickest_ = *route;

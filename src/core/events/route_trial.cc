@@ -21,7 +21,7 @@ constexpr Duration kRoundTripMax = Duration::Millis(500);
 
 }  // namespace
 
-std::optional<Duration> RouteTrial::OnResponse(const Response& response, size_t window) {
+std::optional<Duration> RouteTrial::OnResponse(const Response& response) {
   if (size_ == 0 && !response.is_delayed) {
     *this = {};
     return std::nullopt;
@@ -36,8 +36,8 @@ std::optional<Duration> RouteTrial::OnResponse(const Response& response, size_t 
   if (!IsSteady()) {
     Abort();
   } else if (size_ == 0) {
+    first_size_ = std::min(first_size_, response.in_transit);
     if (rounds_ < kRoundsBefore << failures_) return std::nullopt;
-    first_size_ = std::max(window, response.in_transit);
     Try(std::max<size_t>(first_size_ / kFirstStepDivisor, 1), response);
   } else if (rounds_ == 0 || response.in_transit < size_) {
     if (rounds_ >= kRoundsPerStep) Abort();

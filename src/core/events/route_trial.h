@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
 
 #include "src/base/time.h"
@@ -23,8 +24,8 @@ class RouteTrial {
 
   // The window that is being tried, in fragments. 0: no trial is running.
   size_t size() const { return size_; }
-  // `window`: its size without a trial. Returns the route's round trip if the trial has proved it.
-  std::optional<Duration> OnResponse(const Response& response, size_t window);
+  // Returns the route's round trip if the trial has proved it.
+  std::optional<Duration> OnResponse(const Response& response);
   // Ends a running trial as failed. The next one needs a new period of steady delay.
   void Abort();
 
@@ -35,7 +36,8 @@ class RouteTrial {
   void Try(size_t extra, const Response& response);
 
   size_t size_ = 0;
-  size_t first_size_ = 0;  // of the window, when the trial began
+  // The fewest fragments in transit that have met the delay, before the trial began.
+  size_t first_size_ = std::numeric_limits<size_t>::max();
   int failures_ = 0;
   int rounds_ = 0;            // since the delay or the step began
   uint64_t round_after_ = 0;  // a response with a higher order begins the next round

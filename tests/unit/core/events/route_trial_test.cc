@@ -18,8 +18,7 @@ class RouteTrialTest : public ::testing::Test {
   size_t size() const { return std::max(window_, trial_.size()); }
   void RoundTrip(int64_t millis, size_t in_transit, bool is_delayed = true) {
     ++order_;
-    route_ = trial_.OnResponse({Duration::Millis(millis), is_delayed, in_transit, order_, order_},
-                               window_);
+    route_ = trial_.OnResponse({Duration::Millis(millis), is_delayed, in_transit, order_, order_});
   }
   // Fills the window in each round, until a route is proved. Returns the sizes.
   Sizes Run(size_t rounds, int64_t millis, int64_t micros_per_fragment = 0) {
