@@ -15,6 +15,7 @@ namespace {
 
 constexpr LinkRate k256Kbit = {32'000, 64'000};  // with a queue of 2 s
 constexpr LinkRate k1Mbit = {125'000, 125'000};
+constexpr LinkRate k2Mbit = {250'000, 500'000};
 
 // The parameter is the seed.
 class CongestionTest : public ::testing::TestWithParam<uint64_t> {
@@ -69,6 +70,28 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     cluster_.RunUntil([&] { return audience_.IsAtTheEnd(); }, Duration::Seconds(60));
     EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
     return (cluster_.now() - start - length).millis();
+  }
+  // Host 1 sends five small events, one after another, and waits for the receipts of all hosts.
+  // Returns the longest wait in milliseconds.
+  int64_t SlowestReceipt() {
+    bool is_confirmed = false;
+    cluster_.events().SetListener([&](int, const core::EventReport& report) {
+      if (report.kind == core::EventReport::Kind::kReceipts) is_confirmed = report.missing.empty();
+    });
+    Duration slowest;
+    for (int event = 0; event < 5; ++event) {
+      cluster_.RunFor(Duration::Millis(300));
+      core::events::Draft draft = audience_.Next(1, 1).front();
+      draft.receipts = cluster_.size();
+      draft.patience = Duration::Seconds(5);
+      is_confirmed = false;
+      const TimePoint start = cluster_.now();
+      EXPECT_TRUE(cluster_.events().Send(1, draft).status.ok());
+      cluster_.RunUntil([&] { return is_confirmed; }, draft.patience);
+      slowest = std::max(slowest, cluster_.now() - start);
+    }
+    cluster_.events().SetListener(nullptr);
+    return slowest.millis();
   }
   uint64_t Suspicions() const {
     uint64_t suspicions = 0;
@@ -274,7 +297,7 @@ TEST_P(CongestionTest, JitterThatKeepsTheOrderIsNotMistakenForCongestion) {
 // The link needs 2.8 s for the burst.
 TEST_P(CongestionTest, JitterDoesNotHideASlowLink) {
   cluster_.network().SetLinkJitter(Duration::Millis(50));
-  Start(2, 1, Site::kUntagged, {250'000, 500'000});
+  Start(2, 1, Site::kUntagged, k2Mbit);
   EXPECT_LE(Deliver(0, 20, 30'000), 4'000);
   EXPECT_EQ(Suspicions(), 0u);
 }
@@ -287,21 +310,25 @@ TEST_P(CongestionTest, ABurstWaitsForTheFirstResponseOfASlowZoneNearby) {
 
 // Each event passes a queue of about 130 ms, and the question for its receipt follows it closely.
 TEST_P(CongestionTest, AReceiptBesideABurstTakesOneRoundTrip) {
-  Start(3, 1, Site::kUntagged, {250'000, 500'000});
-  bool is_confirmed = false;
-  cluster_.events().SetListener([&](int, const core::EventReport& report) {
-    if (report.kind == core::EventReport::Kind::kReceipts) is_confirmed = report.missing.empty();
-  });
+  Start(3, 1, Site::kUntagged, k2Mbit);
   cluster_.bursts().Send(0, audience_.Next(0, 60, 16'000));
-  for (int event = 0; event < 5; ++event) {
-    cluster_.RunFor(Duration::Millis(300));
-    core::events::Draft draft = audience_.Next(1, 1).front();
-    draft.receipts = 3;
-    draft.patience = Duration::Seconds(5);
-    is_confirmed = false;
-    ASSERT_TRUE(cluster_.events().Send(1, draft).status.ok());
-    ASSERT_TRUE(cluster_.RunUntil([&] { return is_confirmed; }, Duration::Millis(250))) << event;
-  }
+  EXPECT_LE(SlowestReceipt(), 250);
+}
+
+// The queue is over ten times the round trip of the probes, so all tries of a question time out.
+TEST_P(CongestionTest, AReceiptFromANearMemberDoesNotWaitForTheEndOfABurst) {
+  Start(8, 2, Site::kUntagged, {64'000, 64'000}, Duration::Millis(10));
+  cluster_.bursts().Send(0, audience_.Next(0, 20, 5'000));
+  EXPECT_LE(SlowestReceipt(), 800);
+}
+
+// The queue holds 20 ms. 1.0.0 needs 1.8 s.
+TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
+  cluster_.network().SetLinkJitter(Duration::Millis(10));
+  Start(4, 2, Site::kZone, {2'500'000, 50'000});
+  int64_t millis = 0;
+  for (int burst = 0; burst < 5; ++burst) millis += Deliver(0, 30, 60'000);
+  EXPECT_LE(millis / 5, 1'700);
 }
 
 // The values need 3.3 s.
