@@ -93,6 +93,29 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     cluster_.events().SetListener(nullptr);
     return slowest.millis();
   }
+  // Host 0 sends an event every 10 ms, unless `parallel` of them wait for the receipts of all
+  // hosts. Returns the milliseconds until the last receipt.
+  int64_t SendWithReceipts(int events, size_t bytes, int parallel) {
+    int waiting = 0;
+    cluster_.events().SetListener([&](int, const core::EventReport& report) {
+      if (report.kind != core::EventReport::Kind::kReceipts) return;
+      EXPECT_TRUE(report.missing.empty());
+      --waiting;
+    });
+    const TimePoint start = cluster_.now();
+    for (int event = 1; event <= events; ++event) {
+      core::events::Draft draft = audience_.Next(0, 1, bytes).front();
+      draft.receipts = cluster_.size();
+      draft.patience = Duration::Seconds(5);
+      ++waiting;
+      EXPECT_TRUE(cluster_.events().Send(0, draft).status.ok());
+      cluster_.RunFor(Duration::Millis(10));
+      const int limit = event < events ? parallel : 1;
+      cluster_.RunUntil([&] { return waiting < limit; }, draft.patience, Duration::Millis(1));
+    }
+    cluster_.events().SetListener(nullptr);
+    return (cluster_.now() - start).millis();
+  }
   uint64_t Suspicions() const {
     uint64_t suspicions = 0;
     for (int host = 0; host < static_cast<int>(cluster_.size()); ++host)
@@ -320,6 +343,13 @@ TEST_P(CongestionTest, AReceiptFromANearMemberDoesNotWaitForTheEndOfABurst) {
   Start(8, 2, Site::kUntagged, {64'000, 64'000}, Duration::Millis(10));
   cluster_.bursts().Send(0, audience_.Next(0, 20, 5'000));
   EXPECT_LE(SlowestReceipt(), 800);
+}
+
+// 1.0.0 needs 56 ms for each event.
+TEST_P(CongestionTest, RepeatedQuestionsForAReceiptRepairLoss) {
+  Start(5, 0, Site::kUntagged, {});
+  cluster_.network().SetLoss(200'000);
+  EXPECT_LE(SendWithReceipts(200, 60'000, 1) / 200, 60);
 }
 
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.

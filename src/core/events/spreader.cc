@@ -54,7 +54,7 @@ void Spreader::Enqueue(Flight flight, bool holds_sender) {
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
-  if (member == nullptr || !mailer_.CanRead(to, *event) || IsAsking(request, to)) return;
+  if (member == nullptr || !mailer_.CanRead(to, *event) || IsQuestionStalled(request, to)) return;
   Flight flight{.event = event,
                 .range = {to.hi, to.hi},
                 .is_known = true,
@@ -65,9 +65,11 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
   Enqueue(std::move(flight), /*holds_sender=*/false);
 }
 
-bool Spreader::IsAsking(uint64_t request, const HostId& to) const {
+// Random loss rarely outlasts the quick tries, so the question is probably in a queue.
+bool Spreader::IsQuestionStalled(uint64_t request, const HostId& to) const {
   return request != 0 && !flights_.All([&](uint32_t, const Flight& flight) {
-    return flight.request != request || flight.to != to || flight.is_distant();
+    return flight.request != request || flight.to != to || flight.tries <= kQuickTries ||
+           flight.is_distant();
   });
 }
 
