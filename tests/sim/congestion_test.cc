@@ -352,6 +352,14 @@ TEST_P(CongestionTest, RepeatedQuestionsForAReceiptRepairLoss) {
   EXPECT_LE(SendWithReceipts(200, 60'000, 1) / 200, 60);
 }
 
+// The link cannot carry 100 events per second with their receipts. 1.0.0 needs 2.4 to 3.6 s.
+TEST_P(CongestionTest, ManyParallelReceiptsDoNotCauseASuspicion) {
+  Start(4, 2, Site::kUntagged, {32'000, 32'000});
+  EXPECT_LE(SendWithReceipts(135, 10, 45), 3'600);
+  cluster_.RunFor(Duration::Seconds(5));
+  EXPECT_EQ(Suspicions(), 0u);
+}
+
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.
 TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   cluster_.network().SetLinkJitter(Duration::Millis(10));

@@ -94,9 +94,9 @@ void Receipts::Left(const Sequence& sequence, Duration wait) {
     request.wait = wait;
     // A queue or a long route raises `wait`, but delays a question as much as the event before it.
     // A question that still comes first causes a second copy, which is cheap only for a short
-    // event.
-    const bool is_long = Mailer::IsLong(*request.event);
-    request.ask_at = turn_.now + (is_long ? wait : std::min(wait, Mailer::kNearMax));
+    // event. Parallel requests can be the cause of the queue, so they must slow down with it.
+    const bool is_early = !Mailer::IsLong(*request.event) && requests_.size() == 1;
+    request.ask_at = turn_.now + (is_early ? std::min(wait, Mailer::kNearMax) : wait);
     if (request.confirmed >= request.enough) End(i);
     return;
   }

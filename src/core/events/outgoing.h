@@ -83,8 +83,8 @@ class Receipts {
   bool is_full() const { return requests_.size() == kRequestsMax; }
   // `others`: the members that are up, without this one, sorted. Returns the request.
   uint64_t Begin(UserEventRef event, std::vector<HostId> others, size_t enough, Duration patience);
-  // The event has left. After `wait`, almost all have it, and asking begins, for a short event
-  // earlier. Those that do not answer are asked again every `wait`.
+  // The event has left. After `wait`, almost all have it, and asking begins; for a single
+  // short event, earlier. Those that do not answer are asked again every `wait`.
   void Left(const Sequence& sequence, Duration wait);
 
   struct Question {
