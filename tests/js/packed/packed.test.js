@@ -16,8 +16,6 @@ import { DEADLINE_MS } from '../../../tools/examples/testing/timing.js';
 import { Registry } from './registry.js';
 
 const EXAMPLES = fileURLToPath(new URL('../../../tools/examples', import.meta.url));
-// For a package that is installed from its folder; see src/js/README.md.
-const LINKED = '--install-links=false';
 
 let scratch;
 let cluster;
@@ -127,7 +125,7 @@ test('no directory copied out of the checkout fetches a Muster package', async (
   for (const name of ['client', 'feathers', ...workspaces]) {
     const folder = join(scratch, 'copies', name, name);
     await cp(join(EXAMPLES, name), folder, { recursive: true, dereference: true });
-    await run(folder, 'npm', 'install', '--package-lock-only', LINKED);
+    await run(folder, 'npm', 'install', '--package-lock-only');
   }
   assert.deepEqual(ourNamesAsked(), []);
 });
@@ -148,7 +146,7 @@ test('npm installs and packs the client by its path in tools/examples', async ()
 
 test('npm installs the Feathers package by its path in tools/examples', async () => {
   const folder = await project('feathers-by-path');
-  await run(folder, 'npm', 'install', LINKED, join(EXAMPLES, 'feathers'));
+  await run(folder, 'npm', 'install', join(EXAMPLES, 'feathers'));
   assert.deepEqual(ourNamesAsked(), []);
   const said = await run(folder, 'node', '-e', `
     const sync = require('feathers-sync-muster');
