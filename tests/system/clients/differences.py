@@ -5,7 +5,6 @@ A difference is allowed only for the clients that its row names.
 
 import functools
 import re
-import subprocess
 
 from tests.harness import recipes
 
@@ -17,12 +16,10 @@ FETCH_HEADERS = ("accept-encoding", "accept-language", "connection", "sec-fetch-
 
 @functools.cache
 def _rows():
-    is_node_18 = subprocess.check_output(["node", "--version"]).startswith(b"v18.")
-    drivers = DRIVERS | {"Node 18": {"node"} if is_node_18 else set()}
     section = recipes.source("src/manual/calls.md").split("## Differences from the plain client")[1]
     _, *rows = re.findall(r"^\| (.+?) \| (.+?) \|", section, re.MULTILINE)
     return {(topic, driver) for topic, clients in rows
-            for client in clients.split(", ") for driver in drivers[client]}
+            for client in clients.split(", ") for driver in DRIVERS[client]}
 
 
 def applies(topic, language):

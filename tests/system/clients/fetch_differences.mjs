@@ -34,6 +34,5 @@ await once(createServer((request, response) => {
 const plain = await features(fetch, 'http://127.0.0.1/');
 const own = await features(muster.fetch.bind(muster), 'http://web/');
 assert.deepEqual(Object.keys(own).filter((name) => own[name]), []);
-assert.deepEqual(Object.keys(plain).filter((name) => !plain[name]),
-  process.version.startsWith('v18.') ? ['referrer', 'byobReader'] : []);
+assert.deepEqual(Object.keys(plain).filter((name) => !plain[name]), []);
 process.exit();

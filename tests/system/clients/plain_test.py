@@ -20,15 +20,10 @@ VARIES = None  # The plain clients disagree with each other.
 POST = {"method": "POST", "body": "gr\u00f6\u00dfe"}
 SECRETS = {"Authorization": "Bearer secret", "Cookie": "id=secret"}
 DIRECT = ["store.test"]
-OLD_FETCH = "Bugs of older `fetch`"
 
 
 def summary(outcome):
     return outcome.get("status", FAILS)
-
-
-def keeps_the_body(outcome):
-    return summary(outcome) == 200 and len({each["body"] for each in outcome["requests"]}) == 1
 
 
 class PlainTest(sites.SiteTest):
@@ -117,9 +112,8 @@ class PlainTest(sites.SiteTest):
             for target, status, method in itertools.chain(
                     itertools.product(["/next"], (301, 302, 303, 307, 308), ("POST", "PUT")),
                     itertools.product(targets, (302, 307), ["POST"])):
-                sends_body = status > 303 or (method == "PUT" and status != 303)
                 self.compare(200, redirect(target, status), method=method, body="text",
-                             headers=headers, unless=sends_body and (OLD_FETCH, keeps_the_body))
+                             headers=headers)
             self.compare(200, redirect("/next", 303), method="HEAD")
             self.compare(200, redirect("/next", 303), **POST, stream=True)
             self.compare(VARIES, redirect("/next", 307), **POST, stream=True)
@@ -135,8 +129,7 @@ class PlainTest(sites.SiteTest):
                 self.compare(200, f"http://web/stall?within={end}", peek=True)
                 self.compare(VARIES, f"http://web/close?within={end}")
             corrupt = "Corrupt compression", lambda own: summary(own) == FAILS
-            rows = {"truncated": corrupt, "invalid": corrupt,
-                    "raw": (OLD_FETCH, lambda own: own.get("body") == "text")}
+            rows = {"truncated": corrupt, "invalid": corrupt}
             for kind in sites.ENCODED:
                 self.compare(VARIES, f"http://web/encoded?kind={kind}", unless=rows.get(kind))
             self.compare(FAILS, "http://web/encoded?kind=invalid&delay=0.1", unless=corrupt)
@@ -156,8 +149,7 @@ class PlainTest(sites.SiteTest):
         with self.comparing():
             self.compare(200, "http://web/")
             for url in "pair:81", "web/stall", "web/stall?within=chunks", "web/stall?within=close":
-                self.compare(FAILS, f"http://{url}", timeout=1,
-                             unless=(OLD_FETCH, lambda own: own.get("error") == "TimeoutError"))
+                self.compare(FAILS, f"http://{url}", timeout=1)
 
     def test_tls(self):
         named = self.authority.issue("DNS:secure")
@@ -172,8 +164,7 @@ class PlainTest(sites.SiteTest):
         with self.comparing():
             self.compare(200, "https://secure/", **POST, stream=True)
             self.compare(FAILS, "https://pair/", after="https://secure/")
-            self.compare(FAILS, "https://pair/", headers={"Host": "secure"},
-                         unless=(OLD_FETCH, lambda own: summary(own) == FAILS))
+            self.compare(FAILS, "https://pair/", headers={"Host": "secure"})
             self.compare(FAILS, "https://other:444/",
                          unless=("Certificate", lambda own: summary(own) == 200))
             self.compare(FAILS, "https://other:445/")
