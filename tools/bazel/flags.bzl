@@ -9,7 +9,7 @@ Folders differ in two ways, which together are their *variant*: the level, and t
 load("@system//:compiler.bzl", "IS_GCC", "IS_TESTED_COMPILER", "SHRINKING_LINKOPTS")
 
 _FLAGS = [
-    "-std=c++20",
+    "-std=c++23",
     "-Wno-unknown-warning-option",  # clang does not know some of the names below
     "-Wall",
     "-Wextra",
@@ -18,7 +18,9 @@ _FLAGS = [
     "-Woverloaded-virtual",
     "-Wimplicit-fallthrough",
     "-Werror",
-    # GCC 12 warns wrongly about uninitialised values in abseil's templates. The checked build with
+    # Debian's abseil includes <ciso646>, which has a #warning.
+    "-Wno-cpp",
+    # GCC warns wrongly about uninitialised values in abseil's templates. The checked build with
     # clang finds the real ones.
     "-Wno-maybe-uninitialized",
     # GCC takes what follows a #line for a header.
@@ -39,6 +41,14 @@ _COVERAGE_FLAGS = [
     "-fprofile-update=atomic",
     "-mllvm -runtime-counter-relocation",
 ]
+
+# libmuster.so has a size limit. These save 5 % of its optimised code: no padding before functions
+# and jump targets, and no functions that are split into a hot and a cold part.
+_COMPACT_FLAGS = [
+    "-falign-functions=1",
+    "-falign-jumps=1",
+    "-fno-reorder-blocks-and-partition",
+] if IS_GCC else []
 
 _LEVELS = {
     "optimised": [],
@@ -65,7 +75,8 @@ _SMALL = (_below("src", "embed member model store/disk") +
 
 # These parts of the program format text, run once, or wait for another process. They compile much
 # faster at -Og. link_order.bzl keeps their code out of the other folders.
-_COLD = _below("src", "agent api cli on_demand sim/report sim/run store/datastore store/sqlite")
+_COLD = (_below("src", "agent api cli libstdcxx on_demand") +
+         _below("src", "sim/report sim/run store/datastore store/sqlite"))
 
 # The exceptions below those folders: they work for each event, member, query or request.
 _HOT = (_below("src/agent", "dns events") +
@@ -132,9 +143,12 @@ def flags_of(variant):
     """What sets the variant apart."""
     return _LEVELS[variant.level] + _ROLES[variant.role]
 
+def _compact_flags():
+    return select({_setting("release"): [], "//conditions:default": _COMPACT_FLAGS})
+
 def library_flags():
     """For generated classes that are a part of libmuster.so."""
-    return ["-std=c++20"] + _ROLES["code"]
+    return ["-std=c++23"] + _ROLES["code"] + _compact_flags()
 
 def library_size_linkopts():
     """Keeps libmuster.so small. Another workspace may use a linker that we have not probed."""
@@ -167,7 +181,7 @@ def common_flags():
         _setting("checked"): ["-fsanitize-ignorelist=tools/bazel/not_sanitized.txt"],
         _setting("coverage"): _COVERAGE_FLAGS,
         "//conditions:default": [],
-    }) + select({
+    }) + _compact_flags() + select({
         _setting("with_ablation"): ["-DMUSTER_ABLATION"],
         "//conditions:default": [],
     }) + select({

@@ -52,11 +52,11 @@ def original_lines(path: str) -> Iterator[tuple[str, int]]:
 
 def read_counts() -> Counts:
     merged = PROFILES / "merged.profdata"
-    subprocess.run(["llvm-profdata", "merge", "-o", merged, *PROFILES.glob("*.profraw")],
+    subprocess.run(["llvm-profdata-22", "merge", "-o", merged, *PROFILES.glob("*.profraw")],
                    check=True)
     program, library = (f"bazel-bin/{each.replace(':', '/')}" for each in PROGRAMS)
     exported = subprocess.check_output(
-        ["llvm-cov", "export", "--format=lcov", "--skip-functions", f"--instr-profile={merged}",
+        ["llvm-cov-22", "export", "--format=lcov", "--skip-functions", f"--instr-profile={merged}",
          program, f"--object={library}"], text=True)
     counts: Counts = collections.defaultdict(dict)
     for path, record in re.findall(r"^SF:(.*?)\n(.*?)^end_of_record", exported, re.M | re.S):

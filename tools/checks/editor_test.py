@@ -15,7 +15,7 @@ class Editor(unittest.TestCase):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         subprocess.run([TOP / "tools/compile-commands", folder], check=True)
         cls.clangd = cls.enterClassContext(subprocess.Popen(
-            ["timeout", "600", "clangd", f"--compile-commands-dir={folder}",
+            ["timeout", "600", "clangd-22", f"--compile-commands-dir={folder}",
              "--background-index=false", "--clang-tidy=false"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
         cls.ask("initialize", {"rootUri": TOP.as_uri(), "capabilities": {}})

@@ -16,8 +16,7 @@ SUFFIX = "_fuzz.cc"
 BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--show_result=0",
                 "--ui_event_filters=-info"]
 SANITIZERS = {
-    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1:"
-                    "intercept_tls_get_addr=0",  # .bazelrc says why
+    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
     "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
 }
 # An input that needs more is a finding, too.

@@ -19,7 +19,7 @@ import zipfile
 from pathlib import Path
 
 OLDER_FILES = "tools/checks/older_files.txt"
-_CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy"
+_CLANG_TIDY = "clang-tidy-22"
 _INCLUDES = ["-I.", "-Isrc/embed/include"]
 _SOURCES = (".c", ".cc", ".cpp")
 _HEADERS = (".h", ".hpp")
@@ -38,7 +38,7 @@ def groups(paths: list[str]) -> list[list[str]]:
 def compiler_options(paths: list[str]) -> list[str]:
     """The .cpp programs use only the library's public header, which supports C++17."""
     languages = {".c": ["-xc"], ".cpp": ["-xc++", "-std=c++17"]}
-    return _INCLUDES + languages.get(Path(paths[0]).suffix, ["-xc++", "-std=c++20"])
+    return _INCLUDES + languages.get(Path(paths[0]).suffix, ["-xc++", "-std=c++23"])
 
 
 def join(paths: list[str]) -> tuple[str, list[str]]:
@@ -125,7 +125,7 @@ def lint(paths: list[str], reported: list[str]) -> bool:
 
 def check(archive: str) -> bool:
     if not shutil.which(_CLANG_TIDY):
-        sys.exit("clang-tidy is not installed. Run tools/setup.")
+        sys.exit(f"{_CLANG_TIDY} is not installed. Run tools/setup.")
     with tempfile.TemporaryDirectory() as directory:
         shutil.unpack_archive(archive, directory)
         os.chdir(directory)

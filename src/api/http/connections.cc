@@ -239,8 +239,7 @@ void Connections::RefuseShort(Connection* connection, TimePoint now) {
                               : absl::StrCat("the agent has reached the limit of ",
                                              limits_->requests_max, " concurrent requests"),
                  "try again in a second"});
-  // With the literal "1", GCC 12 warns wrongly of an overlap.
-  connection->refusal->retry_after = std::to_string(1);
+  connection->refusal->retry_after = "1";
   Move(connection, Stage::kWaiting, now);
 }
 

@@ -19,7 +19,7 @@ def sanitizer_runtime(library: str) -> str:
     dynamic = subprocess.check_output(["readelf", "--dynamic", library], text=True)
     if not (name := re.search(r"libclang_rt\.asan\S*\.so", dynamic)):
         return ""
-    return subprocess.check_output(["clang", f"-print-file-name={name[0]}"], text=True).strip()
+    return subprocess.check_output(["clang-22", f"-print-file-name={name[0]}"], text=True).strip()
 
 
 def variables(options):
