@@ -1,4 +1,4 @@
-"""What tools/setup asks for, on made-up systems. It installs nothing here."""
+"""What tools/setup and tools/toolchain ask for, on made-up systems. They install nothing here."""
 
 import shutil
 import subprocess
@@ -9,7 +9,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[2]
 
 
-class Setup(unittest.TestCase):
+class System(unittest.TestCase):
     def setUp(self):
         self.path = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in "bash", "dirname", "readlink", "mktemp", "rm", "awk":
@@ -25,10 +25,33 @@ class Setup(unittest.TestCase):
         self.has("dpkg", script="echo amd64")
 
     def check(self, *words, code=1):
-        done = subprocess.run([TOP / "tools/setup", *words, "--check"], text=True,
+        done = subprocess.run([TOP / self.TOOL, *words, "--check"], text=True,
                               env={"PATH": str(self.path)}, stderr=subprocess.PIPE)
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stderr
+
+
+class Toolchain(System):
+    TOOL = "tools/toolchain"
+
+    def test_it_names_what_is_too_old_or_missing(self):
+        self.has("gcc", script="echo 12")
+        self.has("node", script="echo v26.1.0")
+        said = self.check()
+        self.assertIn("needs GCC 16 or newer", said)
+        self.assertIn("try: sudo tools/toolchain gcc node\n", said)
+        self.check("node", code=0)
+        (self.path / "node").unlink()
+        self.assertIn("needs Node.js 26 or newer", self.check("node"))
+
+    def test_it_accepts_newer_versions(self):
+        self.has("gcc", script="echo 17.1.0")
+        self.has("node", script="echo v100.0.0")
+        self.assertEqual(self.check(code=0), "")
+
+
+class Setup(System):
+    TOOL = "tools/setup"
 
     def test_it_installs_bazel_only_if_there_is_none(self):
         self.is_empty_debian()
@@ -40,7 +63,8 @@ class Setup(unittest.TestCase):
 
     def test_each_word_adds_packages(self):
         self.is_empty_debian()
-        some = {"libuv1-dev", "libgtest-dev", "redis-tools", "clang", "chromium", "debootstrap"}
+        some = {"libuv1-dev", "libgtest-dev", "redis-tools", "clang-22", "chromium",
+                "debootstrap"}
         self.assertEqual(some & set(self.check("build").split()), {"libuv1-dev"})
         self.assertEqual(some & set(self.check("test").split()),
                          {"libuv1-dev", "libgtest-dev", "redis-tools"})

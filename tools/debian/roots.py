@@ -5,6 +5,7 @@ import dataclasses
 import fcntl
 import functools
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -18,6 +19,11 @@ ARCHITECTURES = ("amd64", "arm64")
 UBUNTU_KEYRING = "/usr/share/keyrings/ubuntu-archive-keyring.gpg"
 # debootstrap has one script for all versions of Ubuntu, and may not know the newer names.
 UBUNTU_SCRIPT = "/usr/share/debootstrap/scripts/gutsy"
+# The settings of package clients: proxies, mirrors and CA certificates.
+_CLIENT_VARIABLES = re.compile(r"\w+_proxy|npm_config_\w+|(CONDA|MAMBA)_SSL\w+|SSL_CERT_\w+"
+                               r"|\w+_CA_(BUNDLE|CERTS)", re.IGNORECASE)
+_CLIENT_FILES = ("/etc/hosts", "/etc/resolv.conf", "~/.condarc", "~/.mambarc", "~/.npmrc")
+_CERTIFICATES = "/usr/local/share/ca-certificates"
 
 # $1 is the root, and the rest is the command. The mounts and all processes end with the command.
 _ENTER = """mount --rbind /dev "$1/dev" && mount -t proc proc "$1/proc" &&
@@ -70,8 +76,8 @@ def write(root: str, name: str, text: str) -> None:
 
 def run(root: str, script: str, **environment: str) -> None:
     """Runs a shell script in a root. All its output goes to stderr."""
-    environment.update(PATH="/usr/sbin:/usr/bin:/sbin:/bin", HOME="/root", USER="root",
-                       LC_ALL="C.UTF-8", DEBIAN_FRONTEND="noninteractive")
+    environment.update(PATH="/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME="/root",
+                       USER="root", LC_ALL="C.UTF-8", DEBIAN_FRONTEND="noninteractive")
     subprocess.run(["unshare", "--mount", "--pid", "--fork", "--kill-child",
                     "sh", "-c", _ENTER, "sh", root, "bash", "-euo", "pipefail", "-c", script],
                    env=environment, stdin=subprocess.DEVNULL, stdout=sys.stderr, check=True)
@@ -185,6 +191,21 @@ def copy(source: str, root: str) -> None:
     output("cp", "--archive", source, root)
     write(root, "usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n")
     os.chmod(os.path.join(root, "usr/sbin/policy-rc.d"), 0o755)
+
+
+def client_variables() -> dict[str, str]:
+    return {name: value for name, value in os.environ.items() if _CLIENT_VARIABLES.fullmatch(name)}
+
+
+def share_package_clients(root: str) -> None:
+    """Gives a root this machine's micromamba, and its settings for package clients."""
+    for name in _CLIENT_FILES:
+        if os.path.exists(source := os.path.expanduser(name)):
+            shutil.copyfile(source, root + name.replace("~", "/root"))
+    if os.path.isdir(_CERTIFICATES):
+        shutil.copytree(_CERTIFICATES, root + _CERTIFICATES, dirs_exist_ok=True)
+    if micromamba := shutil.which("micromamba"):
+        shutil.copy(micromamba, f"{root}/usr/local/bin")
 
 
 def copy_sources(folder: str) -> None:

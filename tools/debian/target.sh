@@ -1,10 +1,13 @@
 # shellcheck shell=bash disable=SC2034  # its callers use the variables
-# For tools/setup, tools/build and tools/package: the architecture to build for. Sets:
+# For the scripts that install, build and pack: the architecture to build for. Sets:
 #
 #   native          Debian's name for the architecture of this machine
 #   architecture    the one to build for: $DEB_HOST_ARCH, or else that of this machine
 #   triplet         the prefix of the cross compiler; empty if none is needed
 #   emulator        the program that runs the result here; empty if none is needed
+
+# The oldest cross compiler that is accepted, which can be one version behind the native one.
+cross_gcc_version=15
 
 native=$(dpkg --print-architecture)
 architecture=${DEB_HOST_ARCH:-$native}
