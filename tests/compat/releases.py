@@ -89,9 +89,10 @@ def build_release(commit):
             f"the PATH, or {remedy}")
     print(f"building the release {commit}, which takes about 10 minutes", flush=True)
     with unpacked(commit) as source:
-        built = {PROGRAM: programs.build(source)}
+        compiler = "--repo_env=CC=/usr/bin/gcc"  # they were written for the system's own
+        built = {PROGRAM: programs.build(source, "src/cli:muster", compiler)}
         if commit in WITH_LIBRARY:
-            built[LIBRARY] = programs.build(source, f"src/embed:{LIBRARY}")
+            built[LIBRARY] = programs.build(source, f"src/embed:{LIBRARY}", compiler)
             built |= {name: f"{source}/src/embed/{name}" for name in HEADERS}
         for name, path in built.items():
             kept = f"{CACHE}/{commit}/{name}"

@@ -11,10 +11,10 @@ TOP = str(Path(__file__).resolve().parents[2])
 TESTED = "TESTED_PROGRAM"
 
 
-def build(source: str, target: str = "src/cli:muster") -> str:
+def build(source: str, target: str = "src/cli:muster", *options: str) -> str:
     """Builds a program in this folder, and returns its path."""
     subprocess.run(["bazel", "build", "--noshow_progress", "--ui_event_filters=-info",
-                    f"//{target}"], cwd=source, check=True)
+                    *options, f"//{target}"], cwd=source, check=True)
     run = subprocess.run(["bazel", "info", "bazel-bin"], cwd=source, check=True, text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
     return os.path.join(run.stdout.strip(), target.replace(":", "/"))
