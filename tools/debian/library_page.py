@@ -5,11 +5,14 @@ They need a compiler and Debian's mirror, which the hosts of tests/manual lack.
 
 import re
 import shlex
+import tempfile
 from pathlib import Path
 
 import hosts
+from tests.harness import conda
 
 TOP = Path(__file__).resolve().parents[2]
+CMAKE_VERSION = "4.4.4"
 EXAMPLE_LINES = 30
 LIBRARY_BYTES = 2_500_000
 # The host has no terminal and no sudo. The other settings save time.
@@ -37,6 +40,17 @@ def _type(host: hosts.Host, block: str) -> None:
         host.run(AS_ROOT + block, online="apt install" in block)
 
 
+def _install_cmake(host: hosts.Host) -> None:
+    """The page needs a newer version than the distributions have."""
+    prefix = conda.install("cmake", CMAKE_VERSION)
+    assert prefix, f"the test installs CMake {CMAKE_VERSION} with micromamba, which is missing"
+    with tempfile.TemporaryDirectory() as folder:
+        hosts.call("tar", "-cf", f"{folder}/cmake.tar", "-C", prefix, "bin/cmake", "lib", "share")
+        host.copy_in(f"{folder}/cmake.tar")
+    host.run("mkdir /opt/cmake && tar -xf cmake.tar -C /opt/cmake && rm cmake.tar && "
+             "ln -s /opt/cmake/bin/cmake /usr/local/bin")
+
+
 def check_size(host: hosts.Host) -> None:
     """Of the library that is installed on `host`."""
     size = int(host.run("stat -L -c %s /usr/lib/*/libmuster.so.0"))
@@ -49,6 +63,7 @@ def follow(host: hosts.Host, other: hosts.Host) -> None:
     example = (TOP / "tools/examples/library/watch.c").read_text(encoding="utf-8")
     assert f"```c\n{example}```" in page, "library.md does not quote watch.c as it is"
     assert example.count("\n") <= EXAMPLE_LINES, f"watch.c has more than {EXAMPLE_LINES} lines"
+    _install_cmake(host)
     for block in re.findall(r"^```sh needs=library\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
         _type(host, block)
     paths = re.findall(r"/usr/share/doc/libmuster[\w/.-]*\w", page)

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(watch CXX)
 
 find_package(muster 0.11 REQUIRED)
