@@ -44,10 +44,9 @@ Error ReadOlderError(const ErrorCode& code, std::string_view sentence) {
 }
 
 Error ReadOlderJoinError(std::string_view sentence) {
-  const LegacyErrorPattern& known =
-      *std::ranges::find_if(kOlderJoinWords, [&](const LegacyErrorPattern& each) {
-        return sentence.find(each.words) != std::string_view::npos;
-      });
+  const LegacyErrorPattern& known = *std::ranges::find_if(
+      kOlderJoinWords,
+      [&](const LegacyErrorPattern& each) { return sentence.contains(each.words); });
   return ReadOlderError(known.code, sentence).OrTry(std::string(known.remedy));
 }
 

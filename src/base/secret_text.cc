@@ -107,7 +107,7 @@ bool IsTokenWord(std::string_view word) {
 
 std::string WithoutSecrets(std::string_view text) {
   size_t end = text.find_first_of(" \t\r\n=?", text.find_first_not_of(' '));
-  if (text.find('@') != std::string_view::npos) {
+  if (text.contains('@')) {
     const size_t scheme = text.find("://");
     end = std::min(end, scheme < text.find('@') ? scheme + 3 : 0);
   }

@@ -43,7 +43,7 @@ std::vector<std::string> WarnOfMisspelledVariables(const std::vector<std::string
     const bool is_empty = entry.size() <= name.size() + 1;
     if (!name.starts_with(kVariablePrefix) || known.contains(name) || is_empty) continue;
     // For a service named muster-dns, Kubernetes sets MUSTER_DNS_PORT=udp://IP:PORT.
-    if (name.ends_with("_PORT") && entry.find("://") != std::string::npos) continue;
+    if (name.ends_with("_PORT") && entry.contains("://")) continue;
     const std::string setting =
         ResembledSetting(absl::AsciiStrToUpper(name.substr(kVariablePrefix.size())), settings);
     if (setting.empty() || warnings.size() == kVariableWarningsMax) continue;

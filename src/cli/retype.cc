@@ -21,9 +21,7 @@ constexpr std::string_view kDiscreetCommands[] = {
     "keys add", "keys use", "keys remove", "keys replace", "send", "query", "run"};
 
 // An argument that contains a space may be a shell command, which can contain a token.
-bool MayBeSecret(const std::string& word) {
-  return IsSecretUrl(word) || word.find(' ') != std::string::npos;
-}
+bool MayBeSecret(const std::string& word) { return IsSecretUrl(word) || word.contains(' '); }
 
 }  // namespace
 

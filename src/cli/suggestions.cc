@@ -319,7 +319,7 @@ void Completer::AddServices(Offer offer, const OptionDef& def) {
 
 // Completes the key first ("role="), and then the value ("role=web").
 void Completer::AddTags(const api::StringMap& tags, const OptionDef& def) {
-  const bool has_key = last_.find('=') != std::string::npos;
+  const bool has_key = last_.contains('=');
   for (const auto& [key, value] : tags) {
     const std::string written = def.value == "K=REGEX" ? AsRegex(value) : value;
     AddName(absl::StrCat(key, "=", has_key ? written : ""));

@@ -249,7 +249,7 @@ Args Parts(std::string_view text, char separator) {
 
 bool IsOneOf(std::string_view word, std::string_view alternatives) {
   const Args words = Parts(alternatives, '|');
-  return std::find(words.begin(), words.end(), word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 bool LooksLikeFlag(std::string_view word) { return word.size() > 1 && word[0] == '-'; }

@@ -11,8 +11,7 @@ namespace muster::wire {
 Level LevelOf(const Attributes& attributes) {
   static constexpr std::array<std::string_view, 3> kOfFirstLevel = {"0.1.0", "0.2.0", "0.3.0"};
   const std::string_view version = VersionOf(attributes);
-  if (attributes.name.empty() ||
-      std::find(kOfFirstLevel.begin(), kOfFirstLevel.end(), version) != kOfFirstLevel.end()) {
+  if (attributes.name.empty() || std::ranges::contains(kOfFirstLevel, version)) {
     return Level::kFirst;
   }
   if (version.starts_with("0.11.") || version.starts_with("0.12.")) return Level::kFifth;

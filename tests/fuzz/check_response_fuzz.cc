@@ -39,7 +39,7 @@ void Try(std::string_view bytes) {
   } else if (result->kind == CheckResult::Kind::kHttpStatus) {
     const std::string status = std::to_string(result->number);
     MUSTER_CHECK(result->number == 101 || (result->number >= 200 && result->number <= 999));
-    MUSTER_CHECK(bytes.starts_with("HTTP/1.") && bytes.find(" " + status) != bytes.npos);
+    MUSTER_CHECK(bytes.starts_with("HTTP/1.") && bytes.contains(" " + status));
     // All members see the reason, so it must not quote the response.
     MUSTER_CHECK(result->reason == "HTTP status " + status);
   } else {

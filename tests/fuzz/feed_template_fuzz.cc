@@ -50,7 +50,7 @@ void TryTemplate(std::string_view text) {
 
 // Text without an expression is copied unchanged.
 void TryLiteral(std::string_view text) {
-  if (text.find("{{") != std::string_view::npos) return;
+  if (text.contains("{{")) return;
   const std::string literal = "<" + std::string(text) + ">";
   const Result<FeedTemplate> parsed =
       FeedTemplate::Parse("t", literal + "{{each}}{{port}}" + literal + "{{end}}");

@@ -24,7 +24,7 @@ void Try(std::string_view line) {
   MUSTER_CHECK(member->id.is_whole() && member->attributes);
   MUSTER_CHECK(wire::FindFault(*member->attributes) == wire::AttributesFault::kNone);
   const std::string written = MemberLine(*member, kSavedUs);
-  MUSTER_CHECK(written.find('\n') == written.npos);
+  MUSTER_CHECK(!written.contains('\n'));
   const std::optional<wire::Update> again = ReadMemberLine(written, kSavedUs);
   MUSTER_CHECK(again && MemberLine(*again, kSavedUs) == written);
 }

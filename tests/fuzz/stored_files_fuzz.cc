@@ -104,7 +104,7 @@ void TryKeys(const NamedInput& input) {
     const std::vector<std::string> words =
         absl::StrSplit(std::string(input.text), absl::ByAnyChar(" \t\r\n"));
     for (const std::string& word : words) {
-      MUSTER_CHECK(word.size() < seal::kKeyBytes || message.find(word) == message.npos);
+      MUSTER_CHECK(word.size() < seal::kKeyBytes || !message.contains(word));
     }
     return;
   }

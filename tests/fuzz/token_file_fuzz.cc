@@ -23,7 +23,7 @@ void Try(std::string_view text) {
   if (!tokens.ok()) {
     const std::string message(tokens.status().message());
     for (const std::string& word : Words(text)) {
-      MUSTER_CHECK(word.size() < Tokens::kBytesMin || message.find(word) == message.npos);
+      MUSTER_CHECK(word.size() < Tokens::kBytesMin || !message.contains(word));
     }
     return;
   }

@@ -42,7 +42,7 @@ void TryScenario(std::string_view text) {
 
 // Accepted settings describe a valid member, which runs no command.
 void TryLibrarySettings(std::string_view text) {
-  if (text.find('\0') != std::string_view::npos) return;  // The settings are C strings.
+  if (text.contains('\0')) return;  // The settings are C strings.
   member::HostFacts host;
   host.addresses = {{"eth0", Address::V4(0x0a000007, 0)}};
   host.interfaces = {"eth0"};

@@ -61,7 +61,7 @@ class BlockedLinksTest : public ::testing::TestWithParam<int> {
   // Probes and comparisons still get through, but the value does not.
   void WithholdValue() {
     cluster_.network().SetFilter([](int from, int, Transports, std::string_view bytes) {
-      return from == kHolder && bytes.find(kValue) != std::string_view::npos;
+      return from == kHolder && bytes.contains(kValue);
     });
   }
 

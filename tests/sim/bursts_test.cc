@@ -126,9 +126,8 @@ TEST_F(BurstsTest, ANewMemberGetsEventsThatItPulledWhileTheSenderWasPaused) {
   Add(2);
   cluster_.StartTogether();
   cluster_.RunFor(Duration::Millis(200));
-  cluster_.network().SetFilter([](int, int, Transports, std::string_view bytes) {
-    return bytes.find("dropped") != std::string_view::npos;
-  });
+  cluster_.network().SetFilter(
+      [](int, int, Transports, std::string_view bytes) { return bytes.contains("dropped"); });
   core::events::Draft first = std::move(audience_.Next(0, 1)[0]);
   first.name = "dropped";
   ASSERT_TRUE(cluster_.events().Send(0, std::move(first)).status.ok());
@@ -213,7 +212,7 @@ TEST_F(BurstsTest, FiveBusySendersNeitherStarveAQuietOneNorEvictItsEvents) {
   const int late = Add(8);
   Start();
   cluster_.network().SetFilter([late](int, int to, Transports, std::string_view bytes) {
-    return to == late && bytes.find("quiet") != std::string_view::npos;
+    return to == late && bytes.contains("quiet");
   });
   for (int host = 0; host < kQuiet; ++host) Burst(host, 4 * kShare);
   for (int i = 0; i < 100; ++i) {

@@ -16,7 +16,7 @@ constexpr char kStartOrChoose[] =
     "another agent";
 
 bool LibrarySays(std::string_view library_text, std::string_view words) {
-  return library_text.find(words) != std::string_view::npos;
+  return library_text.contains(words);
 }
 
 Error ConnectError(int number) {

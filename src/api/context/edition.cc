@@ -23,7 +23,7 @@ bool Edition::MatchesIfNoneMatch(const Request& request) const {
   if (reply.etag.empty()) return false;
   // Weak comparison ignores the W/ (RFC 9110, 8.8.3.2).
   const std::string& known = request.if_none_match;
-  return known == "*" || known.find(reply.etag.substr(2)) != std::string::npos;
+  return known == "*" || known.contains(reply.etag.substr(2));
 }
 
 Reply Edition::ReplyTo(const Request& request) const {

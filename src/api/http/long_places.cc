@@ -45,7 +45,7 @@ bool IsLong(const Request& request) {
   const std::string& subject = target->path[1];
   if (request.method == "PUT") return subject == "services" && target->Flag("hold").value_or(false);
   // The body is not parsed here, because the caller's permissions are not known yet.
-  if (subject == "user-events") return request.body.find("\"wait\"") != std::string::npos;
+  if (subject == "user-events") return request.body.contains("\"wait\"");
   if (subject == "queries") return target->path.size() == 2;
   if (subject == "status" && target->path.back() == "all") return true;
   return subject == "events" || target->Find("wait") != nullptr;

@@ -51,7 +51,7 @@ bool CanAwaitProcess(pid_t process) {
   const std::string arguments = ArgumentsOfProcess(process);
   if (arguments.empty()) return true;  // hidden by /proc, as with hidepid
   // The listener can be a proxy, such as ssh, which does not exit with the agent.
-  if (arguments.find(std::string_view("\0agent\0", 7)) == std::string::npos) return false;
+  if (!arguments.contains(std::string_view("\0agent\0", 7))) return false;
   // When the main command of a container exits, the kernel kills the container's other processes.
   // Process 1 is that command, or an init process that has it as its last arguments.
   return !ArgumentsOfProcess(1).ends_with(arguments);
@@ -79,7 +79,7 @@ bool WaitsForChild(pid_t process) {
   std::string function;
   std::ifstream(absl::StrCat("/proc/", process, "/wchan")) >> function;
   return function.empty() || function == "0" || function.starts_with("do_wait") ||
-         function.find("sigsuspend") != std::string::npos;
+         function.contains("sigsuspend");
 }
 
 // Whether the agent's exit may stop the container, and thereby kill this command. PID 1 can be a

@@ -184,7 +184,7 @@ Outcome RunMaintenance(Context& context, const MaintenanceOptions& options) {
   const auto answer = SendMaintenance<api::ServiceAnswer>(context, options, path);
   if (!answer.ok()) {
     Failure failure = WithServiceRemedy(context, options.service, answer.failure());
-    const bool has_port = options.service.find(':') != std::string::npos;
+    const bool has_port = options.service.contains(':');
     if (failure.Is(errors::kAmbiguousService) && !has_port) {
       failure.exit = ExitCode::kUsage;
       failure.remedy = "name one of them as NAME:PORT, with --address IP if it has its own address";

@@ -69,8 +69,7 @@ std::string NegationParameter(const std::vector<std::string>& tags) {
 Failure ExplainOlderAgent(Failure failure, const std::string& url, const SentRequest& sent) {
   if (!IsUnknownToAgent(failure)) return failure;
   for (const VersionedFeature& each : VersionedFeatures()) {
-    const bool has_part = sent.path.find(each.part) != std::string_view::npos ||
-                          sent.body.find(each.part) != std::string_view::npos;
+    const bool has_part = sent.path.contains(each.part) || sent.body.contains(each.part);
     if (!sent.path.starts_with(each.path) || !has_part) continue;
     return {errors::kMemberTooOld,
             absl::StrCat("the agent at ", url, " is too old for 'muster ", each.command, "'"),

@@ -35,7 +35,7 @@ bool IsReservedOrAddress(std::string_view spelling) {
   const std::string name = AsResolversReadIt(spelling);
   // inet_aton also takes "127.1" and "0x7f000001", as resolvers do.
   in_addr ip{};
-  if (inet_aton(name.c_str(), &ip) != 0 || name.find(':') != std::string::npos) return true;
+  if (inet_aton(name.c_str(), &ip) != 0 || name.contains(':')) return true;
   // A resolver can add its search domain to a reserved name.
   const std::string_view first = FirstLabel(name);
   return first.empty() || dns::IsReservedName(name) || dns::IsReservedName(first);
@@ -67,7 +67,7 @@ bool HostNames::Admit(const std::string& name, const Instance& instance) {
     reserved_.insert(name);
     return false;
   }
-  if (!allows_dots_ && name.find('.') != std::string::npos) {
+  if (!allows_dots_ && name.contains('.')) {
     dotted_.insert(name);
     return false;
   }

@@ -14,9 +14,8 @@ namespace muster::cli {
 namespace {
 
 bool HasAny(std::string_view text, std::initializer_list<std::string_view> parts) {
-  return std::any_of(parts.begin(), parts.end(), [text](std::string_view part) {
-    return text.find(part) != std::string::npos;
-  });
+  return std::any_of(parts.begin(), parts.end(),
+                     [text](std::string_view part) { return text.contains(part); });
 }
 
 std::string_view LineAt(std::string_view text, size_t number) {
@@ -29,7 +28,7 @@ std::string_view LineAt(std::string_view text, size_t number) {
 // Returns a fix for a wrong encoding, line ending or file format, or "" if none applies.
 std::string RemedyOfForm(std::string_view text, std::string_view line, const std::string& example) {
   if (!IsUtf8(text)) return "save the file as UTF-8; it has another encoding, such as Latin-1";
-  if (text.find('\n') == std::string::npos && text.find('\r') != std::string::npos) {
+  if (!text.contains('\n') && text.contains('\r')) {
     return "save the file with LF or CRLF line endings";
   }
   if (line.starts_with("```") || line.starts_with("~~~")) {

@@ -36,8 +36,7 @@ struct ResultGroup {
 
 // Text with only a few invalid bytes does not count as binary.
 bool LooksBinary(const std::string& bytes) {
-  return bytes.find('\0') != std::string::npos ||
-         (!IsUtf8(bytes) && TerminalSafe(bytes).size() > 2 * bytes.size());
+  return bytes.contains('\0') || (!IsUtf8(bytes) && TerminalSafe(bytes).size() > 2 * bytes.size());
 }
 
 std::string EscapedWithTabs(absl::string_view line) {

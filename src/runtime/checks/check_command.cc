@@ -102,7 +102,7 @@ std::string WithoutArguments(std::string_view output, std::string_view command) 
     // Match substrings too, because a program may print only the password from -pPASSWORD.
     const bool is_argument =
         is_word && (piece.size() < kPartBytesMin ? std::ranges::count(words, piece) > 0
-                                                 : arguments.find(piece) != std::string_view::npos);
+                                                 : arguments.contains(piece));
     if (is_argument) {
       gap = std::min(gap, shown.size());
       shown.resize(gap);

@@ -52,8 +52,7 @@ bool IsHostName(std::string_view name) {
   // Reject names such as 127.1 and 0x7f000001, which the resolver would parse as IP addresses.
   in_addr ip{};
   const std::string_view last = name.substr(name.rfind('.') + 1);
-  return name.size() <= kHostNameBytesMax && !name.starts_with('.') &&
-         name.find("..") == std::string_view::npos &&
+  return name.size() <= kHostNameBytesMax && !name.starts_with('.') && !name.contains("..") &&
          last.find_first_not_of("0123456789") != std::string_view::npos &&
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
              std::string_view::npos &&
@@ -78,7 +77,7 @@ std::optional<WebHost> ReadWebHost(std::string_view written, uint16_t default_po
   std::array<uint8_t, 16> ip{};
   const std::string as_v6 = has_brackets ? host.name : "::ffff:" + host.name;
   host.is_ip = (has_brackets || host.name.find_first_not_of("0123456789.") == std::string::npos) &&
-               (has_brackets || host.name.find('.') != std::string::npos) &&
+               (has_brackets || host.name.contains('.')) &&
                inet_pton(AF_INET6, as_v6.c_str(), ip.data()) == 1;
   if (!host.is_ip && (has_brackets || !IsHostName(host.name))) return std::nullopt;
   host.address = Address::V6(ip, static_cast<uint16_t>(port));
@@ -93,7 +92,7 @@ const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
   if (rest.starts_with("//")) {
     rest = rest.substr(2, rest.find('#') - 2);
     const std::string_view server = rest.substr(0, rest.find_first_of("/?"));
-    if (server.find('@') != std::string_view::npos) {
+    if (server.contains('@')) {
       return "health checks do not send credentials: remove the user name and password, and use a "
              "path that needs no authentication";
     }
@@ -234,7 +233,7 @@ absl::Status ReadTimeout(const std::string& text, CheckTarget* target) {
 absl::Status CheckCaOption(const CheckTarget& target) {
   if (target.ca.empty()) return absl::OkStatus();
   const std::string option = target.Option("ca");
-  const bool is_text = target.ca.find("-----BEGIN") != std::string::npos;
+  const bool is_text = target.ca.contains("-----BEGIN");
   if (target.source != CheckSource::kApi && is_text) {
     return Error(errors::kBadCheck, option + " takes a path, not PEM text",
                  "save the certificate in a file, and specify that file");
@@ -246,7 +245,7 @@ absl::Status CheckCaOption(const CheckTarget& target) {
                  is_text ? "send only the certificate of the root CA" : "use a shorter path");
   }
   if (target.source == CheckSource::kApi) {
-    if (target.ca.find("PRIVATE KEY") != std::string::npos) {
+    if (target.ca.contains("PRIVATE KEY")) {
       return Error(errors::kBadCheck, option + " contains a private key",
                    "send only the certificate");
     }
@@ -255,7 +254,7 @@ absl::Status CheckCaOption(const CheckTarget& target) {
                  "send the contents of the CA's PEM file; the API does not accept a path");
   }
   const bool is_relative = target.source == CheckSource::kConfigFile && !target.ca.starts_with('/');
-  if (!is_relative && target.ca.find('\0') == std::string::npos) return absl::OkStatus();
+  if (!is_relative && !target.ca.contains('\0')) return absl::OkStatus();
   return Error(errors::kBadCheck,
                option + " " + QuotedSetting(target.ca) + " is not an absolute path",
                "write the full path, such as /etc/muster/ca.pem");

@@ -59,13 +59,13 @@ void NoteGivenDescriptors() {
 
 void CloseOwnDescriptorsOnExec() {
   ForEachDescriptor([](int fd) {
-    if (std::ranges::find(given, fd) == given.end()) fcntl(fd, F_SETFD, FD_CLOEXEC);
+    if (!std::ranges::contains(given, fd)) fcntl(fd, F_SETFD, FD_CLOEXEC);
   });
 }
 
 void CloseOwnDescriptors(int kept) {
   ForEachDescriptor([kept](int fd) {
-    if (fd > STDERR_FILENO && fd != kept && std::ranges::find(given, fd) == given.end()) close(fd);
+    if (fd > STDERR_FILENO && fd != kept && !std::ranges::contains(given, fd)) close(fd);
   });
 }
 

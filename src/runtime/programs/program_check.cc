@@ -61,8 +61,7 @@ std::optional<Error> FindScriptFault(const std::string& path) {
   if (!text.ok()) {
     return Error(errors::kBadEncoding, path + " is saved as UTF-16 or UTF-32", "save it as UTF-8");
   }
-  if (start.find('\0') != std::string::npos && !text->starts_with("#!"))
-    return std::nullopt;  // a binary
+  if (start.contains('\0') && !text->starts_with("#!")) return std::nullopt;  // a binary
   std::string_view line = text->substr(0, text->find('\n'));
   if (line.ends_with('\r')) {
     return Error(errors::kBadEncoding, path + " has Windows line endings",
@@ -102,7 +101,7 @@ std::optional<Error> FindProgramFault(const std::string& path) {
 }
 
 std::optional<Error> FindCommandFault(const std::string& name) {
-  if (name.find('/') != std::string::npos) return FindProgramFault(name);
+  if (name.contains('/')) return FindProgramFault(name);
   const char* const folders = std::getenv("PATH");
   std::string first;  // the first candidate that exists
   for (const absl::string_view folder :

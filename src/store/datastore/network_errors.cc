@@ -20,7 +20,7 @@ constexpr size_t kFailuresShown = 16;
 
 Error ConnectCause(int number, std::string_view ip, std::string_view listen_setting) {
   const std::string fact = std::strerror(number);
-  const bool is_ipv6 = ip.find(':') != std::string_view::npos;
+  const bool is_ipv6 = ip.contains(':');
   if (is_ipv6 && (number == ENETUNREACH || number == EAFNOSUPPORT || number == EADDRNOTAVAIL)) {
     return {
         errors::kNoIpv6, fact,
@@ -79,7 +79,7 @@ int ConnectErrnoIn(std::string_view text) {
   for (const int number :
        {ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, ETIMEDOUT, EAFNOSUPPORT, EADDRNOTAVAIL, EACCES,
         EPERM, ECONNRESET, ENFILE, EMFILE, ENOMEM, ENOBUFS}) {
-    if (text.find(std::strerror(number)) != std::string_view::npos) return number;
+    if (text.contains(std::strerror(number))) return number;
   }
   return 0;
 }

@@ -23,9 +23,7 @@ constexpr std::string_view kAttempt = "connection to server ";
 constexpr std::string_view kAttemptFailed = " failed: ";
 constexpr char kListenSetting[] = "listen_addresses in postgresql.conf";
 
-bool Contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
+bool Contains(std::string_view text, std::string_view part) { return text.contains(part); }
 
 // Returns one line of printable ASCII. A server's message may have any language and encoding, and
 // it goes to logs and JSON.

@@ -91,11 +91,11 @@ const RedisErrorRule* FindRedisErrorRule(std::string_view reply) {
     if (first == word.sign) return &word;
   }
   for (const RedisErrorRule& text : kTexts) {
-    if (reply.find(text.sign) != std::string_view::npos) return &text;
+    if (reply.contains(text.sign)) return &text;
   }
   // Redis 6 quotes an error within a script: "ERR Error running script (...): -OOM ...".
   for (const RedisErrorRule& word : kWords) {
-    if (reply.find(absl::StrCat("-", ToAbsl(word.sign), " ")) != std::string_view::npos) {
+    if (reply.contains(absl::StrCat("-", ToAbsl(word.sign), " "))) {
       return &word;
     }
   }

@@ -45,7 +45,7 @@ absl::Status ParseUserInfo(std::string_view text, RedisLogin* login) {
     return InvalidUrl("the datastore URL has a '/', '?', '#' or '@' before the last '@'",
                       kHowToEscape);
   }
-  login->may_be_user = !text.empty() && text.find(':') == std::string_view::npos;
+  login->may_be_user = !text.empty() && !text.contains(':');
   if (!login->may_be_user) MUSTER_RETURN_IF_ERROR(DecodeInto(TakeUntil(':', &text), &login->user));
   return DecodeInto(text, &login->password);
 }
@@ -186,7 +186,7 @@ absl::StatusOr<RedisHost> RedisHost::Parse(std::string_view text, uint16_t defau
   const std::string_view form = default_port == kSentinelPort ? kSentinelForm : kRedisForm;
   std::string_view host, port;
   MUSTER_RETURN_IF_ERROR(SplitHostPort(text, form, &host, &port));
-  const bool is_ipv6 = host.find(':') != std::string_view::npos;
+  const bool is_ipv6 = host.contains(':');
   const auto is_allowed = [is_ipv6](char c) {
     return IsHostByte(c) || (is_ipv6 && (c == ':' || c == '%'));
   };
@@ -199,7 +199,7 @@ absl::StatusOr<RedisHost> RedisHost::Parse(std::string_view text, uint16_t defau
 }
 
 std::string RedisHost::Shown() const {
-  const bool is_ipv6 = name.find(':') != std::string::npos;
+  const bool is_ipv6 = name.contains(':');
   return absl::StrCat(is_ipv6 ? "[" : "", name, is_ipv6 ? "]" : "", ":", port);
 }
 
@@ -218,8 +218,7 @@ absl::StatusOr<RedisUrl> RedisUrl::Parse(std::string_view text, const PathResolv
     MUSTER_RETURN_IF_ERROR(ParseUserInfo(text.substr(0, at), &url.login));
     text.remove_prefix(at + 1);
   }
-  if (text.find('#') != std::string_view::npos)
-    return InvalidUrl("the datastore URL has a '#'", kHowToEscape);
+  if (text.contains('#')) return InvalidUrl("the datastore URL has a '#'", kHowToEscape);
   MUSTER_RETURN_IF_ERROR(
       ParseRedisPlace(TakeUntil('?', &text), scheme.ends_with("+sentinel"), &url));
   MUSTER_RETURN_IF_ERROR(ParseRedisParameters(text, &url));

@@ -170,7 +170,7 @@ absl::Status GnuTlsSession::Prepare(const TlsSettings& settings) {
   gnutls_transport_set_int2(session_, socket_, socket_);
   // SNI takes names, not addresses.
   in_addr ip = {};
-  if (host_.find(':') == std::string::npos && inet_pton(AF_INET, host_.c_str(), &ip) != 1) {
+  if (!host_.contains(':') && inet_pton(AF_INET, host_.c_str(), &ip) != 1) {
     gnutls_server_name_set(session_, GNUTLS_NAME_DNS, host_.data(), host_.size());
   }
   return absl::OkStatus();

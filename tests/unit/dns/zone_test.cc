@@ -125,7 +125,7 @@ TEST_F(ZoneTest, NoParentOfAServiceNameGetsNxdomainInAnyForm) {
       for (const char* kind : {".service", ".near"}) {
         std::string name = front + kind;
         EXPECT_EQ(Outcome(name), "10.1.0.0") << name;
-        while (name.find('.') != std::string::npos) {
+        while (name.contains('.')) {
           name.erase(0, name.find('.') + 1);
           EXPECT_NE(Outcome(name), "missing") << name << " of " << front;
         }

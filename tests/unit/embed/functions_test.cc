@@ -53,7 +53,7 @@ TEST(LibraryTest, TagFiltersCanBeNegatedAndWarnIfTheyCannotMatch) {
   const Owned<muster_list> servers(muster_members(guest.get(), "web-*"));
   for (const char* expected : {"'a:b' can never match", "'web-*' can never match"}) {
     std::string line;
-    while (line.find("filter.invalid") == std::string::npos) {
+    while (!line.contains("filter.invalid")) {
       const auto event = guest.SkipTo("log");
       ASSERT_NE(event, nullptr);
       line = event->detail;

@@ -53,7 +53,7 @@ TEST(RingTest, ReplicasAreInDifferentZonesAndOnlyThoseOfAGoneMemberMove) {
     std::set<char> used;
     for (const char owner : OwnersAmong(key, names, zones, count)) {
       used.insert(zones[names.find(owner)]);
-      EXPECT_TRUE(owner == names[gone] || after.find(owner) != std::string::npos) << key;
+      EXPECT_TRUE(owner == names[gone] || after.contains(owner)) << key;
     }
     EXPECT_EQ(used.size(), std::min<size_t>(count, 3)) << key;
   }

@@ -207,8 +207,7 @@ TEST_F(StandingTest, ANonLocalAddressIsBlamedOnlyWhileNoPeerResponds) {
   const Finding cause = Judge(facts_, details_).findings.at(0);
   EXPECT_EQ(cause.rank, Rank::kOwnAddress);
   EXPECT_TRUE(cause.remedy.starts_with("bring up the interface")) << cause.remedy;
-  EXPECT_TRUE(cause.remedy.find("a NAT, check that it forwards") != std::string::npos)
-      << cause.remedy;
+  EXPECT_TRUE(cause.remedy.contains("a NAT, check that it forwards")) << cause.remedy;
 }
 
 TEST_F(StandingTest, APeerThatDiffersBrieflyIsConverging) {
