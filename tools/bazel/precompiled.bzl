@@ -12,15 +12,12 @@ load(":flags.bzl", "VARIANTS", "common_deps", "common_flags", "flags_of", "is_te
 
 _PACKAGE = "tools/bazel"
 
-# clang is told to keep no times, because a cache may come from another machine. It is also told to
-# name our file by a relative path, because Bazel refuses an absolute one in a list of includes.
+# clang is told to keep no times, because a cache may come from another machine.
 _TO_WRITE = ["-x", "c++-header"] + ([] if IS_GCC else [
     "-fpch-instantiate-templates",
     "-Xclang -fno-pch-timestamp",
-    "-Xclang -relocatable-pch",
-    "-isysroot /proc/self/cwd",
 ])
-_TO_READ = ["-Winvalid-pch"] + ([] if IS_GCC else ["-isysroot ."])
+_TO_READ = ["-Winvalid-pch"]
 
 _INSTANTIATE = "\n".join(["static_assert(sizeof(%s) > 0);" % each for each in COMMON_CLASSES])
 
