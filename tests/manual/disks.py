@@ -4,6 +4,7 @@ The hosts differ from a fresh Debian in these points:
 
 - They have no mirror. COMMON and the page's packages are on all hosts from the start, and
   `apt update` does nothing. A page must still install each program that its blocks call.
+- If a page requires Node.js, they have conda-forge's, because that of Debian is too old.
 - They have no terminal, so apt, sudo and ssh ask nothing.
 - They have no name server. /etc/hosts names the other hosts.
 - They share the kernel of this machine, so the units that set it are masked, as are timers.
@@ -15,11 +16,12 @@ import os
 import shutil
 
 import hosts
+from tests.harness import conda
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 USER = "ann"
 COMMON = """bind9-dnsutils ca-certificates curl dbus haproxy iproute2 jq netcat-openbsd nftables
-    nginx nodejs openssh-client openssh-server openssl procps python3 sudo""".split()
+    nginx openssh-client openssh-server openssl procps python3 sudo""".split()
 
 # No new service is enabled. The package lists can be too old.
 INSTALL = """
@@ -45,6 +47,12 @@ install /tmp/apt /usr/local/bin/apt && ln -s apt /usr/local/bin/apt-get
 : >/etc/machine-id && rm -f /var/lib/dbus/machine-id
 """
 
+# /usr/local/bin is on the PATH of the user, of sudo and of systemd.
+INSTALL_NODE = """
+cp -R /tmp/{} /opt/node && chmod -R a+rX /opt/node
+ln -s /opt/node/bin/node /opt/node/bin/npm /opt/node/bin/npx /usr/local/bin
+"""
+
 
 def layer(root, changes, script, *files):
     """`root`, and on top of it what the script changes."""
@@ -53,9 +61,12 @@ def layer(root, changes, script, *files):
 
 
 def kept_layer(root, script, *files):
-    """A layer that is made once. It lies beside the Debian root, and is removed with it."""
+    """A layer that is made once. It lies beside the Debian root, and is removed with it.
+
+    A change to one of `files` makes a new layer. For a directory, only a change to `script` does.
+    """
     recipe = hashlib.sha256((root + script).encode())
-    for path in files:
+    for path in filter(os.path.isfile, files):
         with open(path, "rb") as opened:
             recipe.update(opened.read())
     cache = root.rpartition(":")[2] + "-manual"
@@ -82,6 +93,13 @@ def root_with(package, packages):
     if more:
         root = kept_layer(root, INSTALL.format(" ".join(more)))
     return kept_layer(root, SETTLE, f"{HERE}/apt")
+
+
+def with_node(root):
+    """`root` with Node.js and npm."""
+    if not (prefix := conda.install("nodejs", conda.NODE_VERSION, runs_in="/opt/node")):
+        raise RuntimeError("this page needs Node.js from conda-forge; put micromamba on the PATH")
+    return kept_layer(root, INSTALL_NODE.format(os.path.basename(prefix)), prefix)
 
 
 def with_muster(root, changes, package, is_installed):

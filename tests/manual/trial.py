@@ -108,7 +108,8 @@ class Trial:
                                         block.text):
                     packages += [name for name in names.split()
                                  if name != "muster" and re.fullmatch(r"\w[\w+.-]*", name)]
-        return disks.root_with(self.package, packages)
+        root = disks.root_with(self.package, packages)
+        return disks.with_node(root) if helper.get("NEEDS_NODE") else root
 
     def _follow_with_retries(self, found, root):
         """Keeps the faults of the last attempt."""

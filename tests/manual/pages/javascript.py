@@ -7,6 +7,8 @@ import tempfile
 from disks import USER
 from reader import after
 
+NEEDS_NODE = True
+
 TOP = os.path.abspath(f"{os.path.dirname(__file__)}/../../..")
 
 

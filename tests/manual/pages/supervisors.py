@@ -9,6 +9,7 @@ from disks import USER
 from reader import after, before
 from tests.harness import warning_lines
 
+NEEDS_NODE = True
 WARNINGS = warning_lines.ISOLATION  # the test disconnects two hosts
 
 TOP = os.path.abspath(f"{os.path.dirname(__file__)}/../../..")

@@ -17,7 +17,7 @@ def from_conda():
         sys.exit("--conda needs micromamba on the PATH")
     servers = conda.install("gunicorn", "25.1.0", "python=3.14", "gevent=25.9.1", "uvicorn",
                             *libraries)
-    go, node = conda.install("go-nocgo", "1.26.3"), conda.install("nodejs", "26.10.0")
+    go, node = conda.install("go-nocgo", "1.26.3"), conda.install("nodejs", conda.NODE_VERSION)
     return {"CLIENT_PYTHON": f"{python}/bin/python3", "SERVER_PYTHON": f"{servers}/bin/python3",
             "PATH": f"{go}/bin:{node}/bin:{os.environ['PATH']}", "CGO_ENABLED": "0"}
 
