@@ -5,7 +5,7 @@ import re
 from tests.harness import npm
 from tests.harness import unpacked
 
-PM2_VERSION = "7.0.4"
+PM2_VERSION = "7.1.5"
 
 
 def unpack_php_fpm():
