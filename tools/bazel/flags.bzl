@@ -28,7 +28,10 @@ _FLAGS = [
 ] + ([
     # GCC collects its garbage from 768 MiB on, not from 256. That saves a tenth of its time.
     "--param=ggc-min-heapsize=393216",
-] if IS_GCC else [])
+] if IS_GCC else [
+    # Later versions mangle some templates differently than GCC did in Debian's abseil.
+    "-fclang-abi-compat=17",
+])
 
 # All processes of a program increment the same counters in a memory-mapped file (%m%c). No count is
 # therefore lost if a process is killed, or calls execve() or _exit(). The path is compiled in,
