@@ -64,7 +64,8 @@ class Story {
   void OneStep() {
     switch (Byte() % 11) {
       case 0: {
-        const size_t size = std::min<size_t>(Byte(), script_.size());
+        const size_t wanted = Byte();
+        const size_t size = std::min(wanted, script_.size());
         const std::string body(script_.substr(0, size));
         script_.remove_prefix(size);
         return Deliver(body);
