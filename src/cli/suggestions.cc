@@ -102,7 +102,7 @@ constexpr std::pair<std::string_view, Offer> kOffers[] = {
 std::string AsRegex(std::string_view value) {
   std::string regex;
   for (const char c : value) {
-    if (std::string_view("\\^$|?*+()[]{}").find(c) != std::string_view::npos) regex += '\\';
+    if (std::string_view("\\^$|?*+()[]{}").contains(c)) regex += '\\';
     regex += c;
   }
   return regex;

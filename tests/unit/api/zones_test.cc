@@ -61,7 +61,7 @@ class LostZones : public testing::Test, protected ServiceHarness {
     return sent->body();
   }
   bool HasSample(const std::string& line) const {
-    return MetricsText(backend, {}, {}).find("\n" + line + "\n") != std::string::npos;
+    return MetricsText(backend, {}, {}).contains("\n" + line + "\n");
   }
 };
 

@@ -17,7 +17,7 @@ std::vector<std::string> WordsOfRemedy(const std::string& text) {
   std::vector<std::string> words(1);
   char quote = 0;
   for (const char c : text) {
-    if (quote == 0 && std::string(";|&<>()").find(c) != std::string::npos) break;
+    if (quote == 0 && std::string(";|&<>()").contains(c)) break;
     if (quote == 0 ? c == '\'' || c == '"' : c == quote) {
       quote = quote == 0 ? c : '\0';
     } else if (quote == 0 && c == ' ') {
