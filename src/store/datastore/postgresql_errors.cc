@@ -23,8 +23,6 @@ constexpr std::string_view kAttempt = "connection to server ";
 constexpr std::string_view kAttemptFailed = " failed: ";
 constexpr char kListenSetting[] = "listen_addresses in postgresql.conf";
 
-bool Contains(std::string_view text, std::string_view part) { return text.contains(part); }
-
 // Returns one line of printable ASCII. A server's message may have any language and encoding, and
 // it goes to logs and JSON.
 std::string OneLine(std::string_view text) {
@@ -59,10 +57,10 @@ size_t FindSqlState(std::string_view text) {
 
 // Classifies an error that libpq produced itself, without an SQLSTATE from the server.
 absl::StatusCode CodeOfWords(std::string_view text) {
-  if (Contains(text, "no password supplied")) return absl::StatusCode::kUnauthenticated;
+  if (text.contains("no password supplied")) return absl::StatusCode::kUnauthenticated;
   for (const std::string_view word : {"read-only", "hot standby", "not in recovery", "certificate",
                                       "does not support SSL", "invalid "}) {
-    if (Contains(text, word) && !Contains(text, "invalid response")) {
+    if (text.contains(word) && !text.contains("invalid response")) {
       return absl::StatusCode::kFailedPrecondition;
     }
   }
@@ -89,9 +87,8 @@ std::string HbaLine(std::string_view text, const PostgresqlLogin& login) {
   const size_t begin = line.find('"') + 1;
   const std::string host = line.substr(begin, line.find('"', begin) - begin);
   if (host == "[local]") return absl::StrCat("local ", who, " scram-sha-256");
-  const std::string range = !Address::Parse(host, 1).ok()
-                                ? "ADDRESS/BITS"
-                                : host + (Contains(host, ":") ? "/128" : "/32");
+  const std::string range =
+      !Address::Parse(host, 1).ok() ? "ADDRESS/BITS" : host + (host.contains(":") ? "/128" : "/32");
   return absl::StrCat("host ", who, " ", range, " scram-sha-256");
 }
 
@@ -105,29 +102,29 @@ Error LoginCause(std::string_view sqlstate, std::string_view text, const Postgre
   if (sqlstate == "28P01") {
     return refused("correct the user and the password in the URL, with special characters as %XX");
   }
-  if (Contains(text, "pg_hba.conf")) {
+  if (text.contains("pg_hba.conf")) {
     return {errors::kPgHbaRejects, "",
             absl::StrCat(
                 "add the line `", HbaLine(text, login),
                 "` to the server's pg_hba.conf, above any line that rejects the login, and run: "
                 "SELECT pg_reload_conf()",
-                Contains(text, "no encryption") || Contains(text, "SSL off")
+                text.contains("no encryption") || text.contains("SSL off")
                     ? "; if the server accepts only TLS, set sslmode=require in the URL instead"
                     : "")};
   }
-  if (Contains(text, "Peer authentication") || Contains(text, "Ident authentication")) {
+  if (text.contains("Peer authentication") || text.contains("Ident authentication")) {
     return refused(
         "the server checks the name of the system user: change the method in its pg_hba.conf to "
         "scram-sha-256");
   }
-  if (Contains(text, "not permitted to log in")) {
+  if (text.contains("not permitted to log in")) {
     return refused(absl::StrCat("on the server, run: ALTER ROLE ", RoleOf(login), " LOGIN"));
   }
-  if (Contains(text, "does not exist")) {
+  if (text.contains("does not exist")) {
     return refused(
         absl::StrCat("correct the user in the URL, or run: CREATE ROLE ", RoleOf(login), " LOGIN"));
   }
-  if (Contains(text, "certificate")) {
+  if (text.contains("certificate")) {
     return {errors::kClientCertificate, "",
             "specify a client certificate for this role in the URL: sslcert=FILE&sslkey=FILE"};
   }
@@ -135,10 +132,10 @@ Error LoginCause(std::string_view sqlstate, std::string_view text, const Postgre
 }
 
 std::string ConnectionLimitRemedy(std::string_view text, const PostgresqlLogin& login) {
-  if (Contains(text, "for role \"")) {
+  if (text.contains("for role \"")) {
     return absl::StrCat("on the server, run: ALTER ROLE ", RoleOf(login), " CONNECTION LIMIT -1");
   }
-  if (Contains(text, "for database \"")) {
+  if (text.contains("for database \"")) {
     return absl::StrCat("on the server, run: ALTER DATABASE ", DatabaseOf(login),
                         " CONNECTION LIMIT -1");
   }
@@ -148,7 +145,7 @@ std::string ConnectionLimitRemedy(std::string_view text, const PostgresqlLogin& 
 // PgBouncer sends the SQLSTATE 08P01 with all its own errors, which are always in English. It does
 // so too when it passes on why the server rejected PgBouncer's login.
 Error PoolerCause(std::string_view text) {
-  const auto has = [text](auto... parts) { return (Contains(text, parts) || ...); };
+  const auto has = [text](auto... parts) { return (text.contains(parts) || ...); };
   if (has("database \"") && has("does not exist")) {
     return {errors::kNoSuchDatabase, "",
             "create the database on the server, or correct its entry in pgbouncer.ini"};
@@ -212,7 +209,7 @@ Error ServerCause(std::string_view sqlstate, std::string_view text, const Postgr
 
 Error ConnectionCause(std::string_view sqlstate, std::string_view text,
                       const PostgresqlLogin& login) {
-  if (sqlstate == "42501" && !Contains(text, "parameter")) {
+  if (sqlstate == "42501" && !text.contains("parameter")) {
     return {errors::kDatastoreForbidden, "",
             absl::StrCat("on the server, run: GRANT CONNECT ON DATABASE ", DatabaseOf(login),
                          " TO ", RoleOf(login))};
@@ -225,13 +222,13 @@ Error ConnectionCause(std::string_view sqlstate, std::string_view text,
 }
 
 std::string GrantRemedy(std::string_view text, const PostgresqlLogin& login) {
-  if (Contains(text, "row-level security")) return "add a policy for this role to muster_presence";
-  if (Contains(text, "muster_presence")) {
+  if (text.contains("row-level security")) return "add a policy for this role to muster_presence";
+  if (text.contains("muster_presence")) {
     return "in this database, run: GRANT SELECT, INSERT, UPDATE, DELETE ON muster_presence TO " +
            RoleOf(login);
   }
   return absl::StrCat("in this database, run: GRANT USAGE, CREATE ON SCHEMA ",
-                      Contains(text, " public") ? "public" : "NAME", " TO ", RoleOf(login));
+                      text.contains(" public") ? "public" : "NAME", " TO ", RoleOf(login));
 }
 
 Error StatementCause(std::string_view sqlstate, std::string_view text,
@@ -273,47 +270,47 @@ Error StatementCause(std::string_view sqlstate, std::string_view text,
 
 // Explains an error that libpq produced itself, without an SQLSTATE from the server.
 Error LibpqCause(std::string_view text, const PostgresqlLogin& login) {
-  if (Contains(text, "no password supplied")) {
+  if (text.contains("no password supplied")) {
     return {errors::kDatastoreLogin, "",
             "add the password to the URL: postgresql://USER:PASSWORD@HOST"};
   }
-  if (Contains(text, "does not support SSL")) {
+  if (text.contains("does not support SSL")) {
     return {errors::kDatastoreTls, "",
             "set ssl = on in postgresql.conf, or remove sslmode from the URL"};
   }
-  if (Contains(text, "read-only") || Contains(text, "hot standby") ||
-      Contains(text, "not in recovery")) {
+  if (text.contains("read-only") || text.contains("hot standby") ||
+      text.contains("not in recovery")) {
     return {errors::kDatastoreReadOnly, "",
             "include the primary among the hosts of the URL, with target_session_attrs=read-write"};
   }
-  if (Contains(text, "does not match host name")) {
+  if (text.contains("does not match host name")) {
     return {errors::kServerCertificate, "",
             "use a host name that the certificate contains, or sslmode=verify-ca"};
   }
-  if (Contains(text, "root certificate") || Contains(text, "certificate verify failed")) {
+  if (text.contains("root certificate") || text.contains("certificate verify failed")) {
     return {errors::kServerCertificate, "",
             "specify the server's CA certificate in the URL: sslrootcert=FILE; check that neither "
             "certificate has expired"};
   }
   // No remedy is added, because libpq's message says what is wrong with these files.
-  if (Contains(text, "certificate") || Contains(text, "private key"))
+  if (text.contains("certificate") || text.contains("private key"))
     return {errors::kClientCertificate, ""};
-  if (Contains(text, "invalid response") || Contains(text, "expected authentication request"))
+  if (text.contains("invalid response") || text.contains("expected authentication request"))
     return WrongServerError("");
-  if (Contains(text, "for connection option") ||
-      (Contains(text, "invalid ") && Contains(text, " value"))) {
+  if (text.contains("for connection option") ||
+      (text.contains("invalid ") && text.contains(" value"))) {
     return {errors::kBadDatastoreUrl, "", "correct this parameter in the URL"};
   }
-  if (Contains(text, "running locally")) {
+  if (text.contains("running locally")) {
     return {errors::kDatastoreRefuses, "",
             "start the server, or specify its host or its socket directory in the URL; the agent's "
             "user needs access to the socket"};
   }
   if (const int number = ConnectErrnoIn(text))
     return ConnectError(number, login.ip, kListenSetting);
-  if (Contains(text, "closed the connection") || Contains(text, "EOF detected"))
+  if (text.contains("closed the connection") || text.contains("EOF detected"))
     return HungUpError("");
-  return {Contains(text, "SSL") ? errors::kDatastoreTls : errors::kDatastoreError, ""};
+  return {text.contains("SSL") ? errors::kDatastoreTls : errors::kDatastoreError, ""};
 }
 
 // libpq tries with TLS, then without. Returns the last attempt's message, unless pg_hba.conf
@@ -323,7 +320,7 @@ std::string_view AttemptThatCounts(std::string_view text) {
   if (last == std::string_view::npos) return text;
   const std::string_view earlier = text.substr(0, last);
   const bool has_earlier_cause =
-      Contains(text.substr(last), "pg_hba.conf") && FindSqlState(earlier) != std::string_view::npos;
+      text.substr(last).contains("pg_hba.conf") && FindSqlState(earlier) != std::string_view::npos;
   return has_earlier_cause ? earlier : text.substr(last);
 }
 
@@ -357,7 +354,7 @@ Error PostgresqlConnectError(std::string_view text, const PostgresqlLogin& login
     reason.remove_prefix(end + kAttemptFailed.size());
   }
   if (login.is_host_named) text = reason;
-  if (Contains(reason, "unsupported startup parameter")) {
+  if (reason.contains("unsupported startup parameter")) {
     return Error(errors::kBadDatastoreUrl, Cleaned(text, login),
                  "PgBouncer does not support this parameter: remove it from the URL, and set it on "
                  "the server with ALTER ROLE ... SET")
