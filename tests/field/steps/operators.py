@@ -80,8 +80,9 @@ def remove(scene: Scene) -> None:
                         step.kind != "store" for step in rack.history.steps):
                     facts.mark(Mark.FORCED_OUT)
                 return True
-        return all(each.has_been_up_for(_NOT_BACK_YET) and not row_on(each)
-                   for each in rack.truth.members())
+        since = rack.truth.now() - _NOT_BACK_YET
+        return all(each.has_been_up_for(_NOT_BACK_YET) and not each.had(Mark.RESTART, since=since)
+                   and not row_on(each) for each in rack.truth.members())
 
     with scene.host.turn:
         if not facts.is_member:
