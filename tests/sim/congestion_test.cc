@@ -93,9 +93,10 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     cluster_.events().SetListener(nullptr);
     return slowest.millis();
   }
-  // Host 0 sends an event every 10 ms, unless `parallel` of them wait for the receipts of all
+  // Host 0 sends an event at each interval, unless `parallel` of them wait for the receipts of all
   // hosts. Returns the milliseconds until the last receipt.
-  int64_t SendWithReceipts(int events, size_t bytes, int parallel) {
+  int64_t SendWithReceipts(int events, size_t bytes, int parallel,
+                           Duration interval = Duration::Millis(10)) {
     int waiting = 0;
     cluster_.events().SetListener([&](int, const core::EventReport& report) {
       if (report.kind != core::EventReport::Kind::kReceipts) return;
@@ -109,7 +110,7 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
       draft.patience = Duration::Seconds(5);
       ++waiting;
       EXPECT_TRUE(cluster_.events().Send(0, draft).status.ok());
-      cluster_.RunFor(Duration::Millis(10));
+      cluster_.RunFor(interval);
       const int limit = event < events ? parallel : 1;
       cluster_.RunUntil([&] { return waiting < limit; }, draft.patience, Duration::Millis(1));
     }
@@ -358,6 +359,21 @@ TEST_P(CongestionTest, ManyParallelReceiptsDoNotCauseASuspicion) {
   EXPECT_LE(SendWithReceipts(135, 10, 45), 3'600);
   cluster_.RunFor(Duration::Seconds(5));
   EXPECT_EQ(Suspicions(), 0u);
+}
+
+// 1.0.0 needs 9 s, and has 30 suspicions.
+TEST_P(CongestionTest, ManyParallelReceiptsOfManyMembersDoNotCauseASuspicion) {
+  Start(16, 3, Site::kZone, {32'000, 32'000});
+  EXPECT_LE(SendWithReceipts(135, 10, 45), 5'000);
+  cluster_.RunFor(Duration::Seconds(5));
+  EXPECT_EQ(Suspicions(), 0u);
+}
+
+// 1.0.0 needs 0.16 s. A question that is not repeated would wait for 1 s.
+TEST_P(CongestionTest, ManyParallelReceiptsRepairLoss) {
+  Start(5, 0, Site::kUntagged, {});
+  cluster_.network().SetLoss(200'000);
+  EXPECT_LE(SendWithReceipts(135, 10, 60, /*interval=*/Duration()), 400);
 }
 
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.

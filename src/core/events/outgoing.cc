@@ -80,7 +80,7 @@ uint64_t Receipts::Begin(UserEventRef event, std::vector<HostId> others, size_t 
   request.event = std::move(event);
   request.enough = std::min(enough, others.size() + 1);
   request.members = std::move(others);
-  request.has.resize(request.members.size());
+  request.states.resize(request.members.size(), State::kOpen);
   request.until = turn_.now + patience;
   requests_.push_back(std::move(request));
   return requests_.back().id;
@@ -105,7 +105,9 @@ void Receipts::Left(const Sequence& sequence, Duration wait) {
 std::optional<Receipts::Question> Receipts::Take() {
   for (Request& request : requests_) {
     if (request.ask_at > turn_.now) continue;
-    while (request.asked < request.members.size() && request.has[request.asked]) ++request.asked;
+    while (request.asked < request.members.size() &&
+           request.states[request.asked] == State::kConfirmed)
+      ++request.asked;
     if (request.asked < request.members.size()) {
       return Question{request.id, request.event, request.members[request.asked++]};
     }
@@ -115,16 +117,31 @@ std::optional<Receipts::Question> Receipts::Take() {
   return std::nullopt;
 }
 
+std::optional<size_t> Receipts::Request::IndexOf(const HostId& member) const {
+  const auto place = std::lower_bound(members.begin(), members.end(), member);
+  if (place == members.end() || *place != member) return std::nullopt;
+  return static_cast<size_t>(place - members.begin());
+}
+
 void Receipts::Confirm(uint64_t id, const HostId& member) {
-  const auto found = std::find_if(requests_.begin(), requests_.end(),
-                                  [id](const Request& request) { return request.id == id; });
-  if (found == requests_.end()) return;
-  const auto place = std::lower_bound(found->members.begin(), found->members.end(), member);
-  if (place == found->members.end() || *place != member) return;
-  const size_t index = static_cast<size_t>(place - found->members.begin());
-  if (found->has[index]) return;
-  found->has[index] = true;
-  if (++found->confirmed >= found->enough) End(static_cast<size_t>(found - requests_.begin()));
+  for (size_t i = 0; i < requests_.size() && requests_[i].id <= id; ++i) {
+    Request& request = requests_[i];
+    const std::optional<size_t> index = request.IndexOf(member);
+    if (!index || request.states[*index] == State::kConfirmed) continue;
+    request.states[*index] = request.id == id ? State::kConfirmed : State::kOvertaken;
+    if (request.id == id && ++request.confirmed >= request.enough) return End(i);
+  }
+}
+
+// A slow link keeps its packets in order, so an overtaken question was lost.
+bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
+  size_t older = 0;
+  for (const Request& request : requests_) {
+    if (request.id >= id) break;
+    const std::optional<size_t> index = request.IndexOf(member);
+    if (index && request.states[*index] == State::kOpen && ++older == kRepeatedMax) return false;
+  }
+  return true;
 }
 
 void Receipts::End(size_t index) {
@@ -134,7 +151,7 @@ void Receipts::End(size_t index) {
   report.request = request.id;
   report.expected = request.members.size() + 1;
   for (size_t i = 0; i < request.members.size(); ++i) {
-    if (!request.has[i]) report.missing.push_back(request.members[i]);
+    if (request.states[i] != State::kConfirmed) report.missing.push_back(request.members[i]);
   }
   tools_.Report(std::move(report));
 }

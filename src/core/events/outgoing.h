@@ -77,6 +77,7 @@ class Outgoing {
 class Receipts {
  public:
   static constexpr size_t kRequestsMax = 64;
+  static constexpr size_t kRepeatedMax = 2;  // see MayRepeat
 
   explicit Receipts(const GuestTools& tools) : tools_(tools), turn_(tools.turn) {}
 
@@ -95,6 +96,9 @@ class Receipts {
   // The next member to ask now, if there is one.
   std::optional<Question> Take();
   void Confirm(uint64_t request, const HostId& member);
+  // Whether an unanswered question is worth repeating: it is among the member's oldest, or the
+  // member has confirmed a later event. Repeating all would fill a slow link.
+  bool MayRepeat(uint64_t request, const HostId& member) const;
 
   TimePoint next() const;    // when Run has something to do
   TimePoint ask_at() const;  // when Take returns a question
@@ -102,14 +106,18 @@ class Receipts {
   void Run();
 
  private:
+  enum class State : uint8_t { kOpen, kOvertaken, kConfirmed };
   struct Request {
+    // Of the member in `members` and `states`.
+    std::optional<size_t> IndexOf(const HostId& member) const;
+
     uint64_t id = 0;
     UserEventRef event;
     size_t enough = 0;
     std::vector<HostId> members;
-    std::vector<bool> has;  // by member
-    size_t confirmed = 0;   // this member included, once the event has left
-    size_t asked = 0;       // members in this round
+    std::vector<State> states;
+    size_t confirmed = 0;  // this member included, once the event has left
+    size_t asked = 0;      // members in this round
     Duration wait;
     TimePoint ask_at = TimePoint::Never();
     TimePoint until;
@@ -118,7 +126,7 @@ class Receipts {
 
   GuestTools tools_;
   Turn& turn_;
-  std::vector<Request> requests_;
+  std::vector<Request> requests_;  // oldest first
 };
 
 }  // namespace muster::core::events

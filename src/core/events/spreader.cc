@@ -54,7 +54,7 @@ void Spreader::Enqueue(Flight flight, bool holds_sender) {
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
-  if (member == nullptr || !mailer_.CanRead(to, *event) || IsQuestionStalled(request, to)) return;
+  if (member == nullptr || !mailer_.CanRead(to, *event) || IsQuestionQueued(request, to)) return;
   Flight flight{.event = event,
                 .range = {to.hi, to.hi},
                 .is_known = true,
@@ -66,10 +66,10 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
 }
 
 // Random loss rarely outlasts the quick tries, so the question is probably in a queue.
-bool Spreader::IsQuestionStalled(uint64_t request, const HostId& to) const {
+bool Spreader::IsQuestionQueued(uint64_t request, const HostId& to) const {
   return request != 0 && !flights_.All([&](uint32_t, const Flight& flight) {
-    return flight.request != request || flight.to != to || flight.tries <= kQuickTries ||
-           flight.is_distant();
+    if (flight.request != request || flight.to != to) return true;
+    return (flight.tries <= kQuickTries || flight.is_distant()) && receipts_.MayRepeat(request, to);
   });
 }
 
@@ -125,6 +125,10 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
+  // The try still counts, so that a slow member shrinks the window.
+  const bool is_repeated_question =
+      flight->request != 0 && flight->tries > 1 && !flight->has_spoken;
+  if (is_repeated_question && !receipts_.MayRepeat(flight->request, flight->to)) return;
   const Address& address = to->attributes().address;
   const uint32_t stamp = flight->Stamp(number);
   const UserEvent& event = *flight->event;

@@ -101,8 +101,8 @@ class Spreader {
  private:
   // Begins a paced flight as soon as its member's window has room.
   void Enqueue(Flight flight, bool holds_sender);
-  // Whether an earlier question for this receipt is still being repeated after its quick tries.
-  bool IsQuestionStalled(uint64_t request, const HostId& to) const;
+  // Whether an earlier question for this receipt is probably still on its way.
+  bool IsQuestionQueued(uint64_t request, const HostId& to) const;
   void AskSenderAboutTree(uint32_t number, const Flight& flight);
   // The fragments to send after a response that reports these as `missing`.
   static Window ChooseFragments(const Window& missing, Flight* flight);
