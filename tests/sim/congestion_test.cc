@@ -53,14 +53,20 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     EXPECT_EQ(audience_.Missing() + audience_.Faults(), "");
     return millis;
   }
-  // Host 0 sends 400 kB/s for 20 s. After 2 s, the link gets this round trip. Returns the
+  // The average of several such bursts.
+  int64_t DeliverOften(size_t events, size_t bytes) {
+    int64_t millis = 0;
+    for (int burst = 0; burst < 5; ++burst) millis += Deliver(0, events, bytes);
+    return millis / 5;
+  }
+  // Host 0 sends 400 kB/s for 20 s, and meanwhile the link gets this round trip. Returns the
   // milliseconds by which the last event is late.
-  int64_t Stream(size_t bytes, Duration round_trip) {
+  int64_t Stream(size_t bytes, Duration round_trip, Duration change_after = Duration::Seconds(2)) {
     const auto events = static_cast<int64_t>(8'000'000 / bytes);
     const TimePoint start = cluster_.now();
     const Duration length = Duration::Seconds(20);
     for (int64_t event = 0; event < events; ++event) {
-      if (event == events / 10) cluster_.network().SetLinks(round_trip / 2);
+      if (length * event / events >= change_after) cluster_.network().SetLinks(round_trip / 2);
       if (!cluster_.RunUntil([&] { return cluster_.bursts().unsent(0) == 0; },
                              Duration::Seconds(30)))
         return Duration::Max().millis();
@@ -244,6 +250,25 @@ TEST_P(CongestionTest, ABurstAdaptsToALongerRoute) {
   EXPECT_LE(Deliver(0, 30, 30'000), 5'000);
 }
 
+// 1.0.0 needs 2.7 s.
+TEST_P(CongestionTest, AShortBurstGrowsQuicklyOnALongerRoute) {
+  Start(3, 1, Site::kZone, {});
+  cluster_.network().SetLinks(Duration::Millis(200));
+  EXPECT_LE(Deliver(0, 30, 16'000), 2'700);
+}
+
+// Four fragments take 15 ms, so the new round trip is not exactly steady. 1.0.0 needs 5.6 s.
+TEST_P(CongestionTest, ABurstAdaptsToALongerRouteOnASlowLink) {
+  Start(2, 1, Site::kUntagged, k2Mbit);
+  cluster_.network().SetLinks(Duration::Millis(200), k2Mbit);
+  EXPECT_LE(Deliver(0, 20, 30'000), 6'500);
+}
+
+TEST_P(CongestionTest, AStreamAdaptsToARouteThatChangesInItsFirstSecond) {
+  Start(3, 1, Site::kZone, {});
+  EXPECT_LE(Stream(2'000, Duration::Millis(150), /*change_after=*/Duration::Millis(500)), 500);
+}
+
 // 57 events are in transit at a time.
 TEST_P(CongestionTest, AStreamOfManyEventsKeepsUpWithADistantZone) {
   const Duration round_trip = Duration::Millis(283);
@@ -313,9 +338,14 @@ TEST_P(CongestionTest, SuddenJitterIsNotMistakenForCongestion) {
 TEST_P(CongestionTest, JitterThatKeepsTheOrderIsNotMistakenForCongestion) {
   cluster_.network().SetLinkJitter(Duration::Millis(80));
   Start(2, 1, Site::kUntagged, {}, Duration::Millis(10));
-  int64_t millis = 0;
-  for (int burst = 0; burst < 5; ++burst) millis += Deliver(0, 30, 60'000);
-  EXPECT_LE(millis / 5, 1'100);
+  EXPECT_LE(DeliverOften(30, 60'000), 1'100);
+}
+
+// 1.0.0 needs 1.8 s.
+TEST_P(CongestionTest, HeavyJitterIsNotMistakenForCongestion) {
+  cluster_.network().SetLinkJitter(Duration::Millis(150));
+  Start(2, 1, Site::kUntagged, {}, Duration::Millis(10));
+  EXPECT_LE(DeliverOften(30, 60'000), 1'850);
 }
 
 // The link needs 2.8 s for the burst.
@@ -380,9 +410,7 @@ TEST_P(CongestionTest, ManyParallelReceiptsRepairLoss) {
 TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   cluster_.network().SetLinkJitter(Duration::Millis(10));
   Start(4, 2, Site::kZone, {2'500'000, 50'000});
-  int64_t millis = 0;
-  for (int burst = 0; burst < 5; ++burst) millis += Deliver(0, 30, 60'000);
-  EXPECT_LE(millis / 5, 1'700);
+  EXPECT_LE(DeliverOften(30, 60'000), 1'700);
 }
 
 // The values need 3.3 s.

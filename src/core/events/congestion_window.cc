@@ -17,7 +17,9 @@ constexpr Duration kLongQueue = Duration::Millis(200);
 constexpr Duration kLongQueueOfOne = Duration::Millis(300);
 // A window hardly grows if its queue is this close to kLongQueue.
 constexpr Duration kAlmostLongQueue = Duration::Millis(150);
-constexpr int64_t kGrowthMax = 8;  // per round trip
+// Growth per round trip, and the same if the probes have not seen the route's delay.
+constexpr int64_t kGrowthMax = 8;
+constexpr int64_t kUnprobedGrowthMax = 4;
 // The average of the probes includes the usual jitter. Beyond this, it includes an earlier queue.
 constexpr Duration kProbedExcessMax = Duration::Millis(100);
 // Without a probe, a longer round trip may include the queue that other senders have built.
@@ -46,9 +48,12 @@ Duration PaceOf(const CongestionWindow::Reservation& answered, Duration round_tr
 
 }  // namespace
 
-void CongestionWindow::SetProbedRoundTrip(Duration round_trip) {
+void CongestionWindow::SetProbedRoundTrip(Duration round_trip, Duration deviation) {
   if (round_trip == Duration()) return;
-  probed_ = std::min(probed_, round_trip);
+  if (round_trip < probed_) {
+    probed_ = round_trip;
+    probed_jitter_ = deviation * 2;
+  }
   if (latest_ == Duration()) latest_ = round_trip;
 }
 
@@ -96,13 +101,29 @@ bool CongestionWindow::IsMuchFasterThan(const CongestionWindow& other) const {
   return is_fast() && timeout() * 2 + kShortQueue < other.timeout();
 }
 
+// A response waits for the slowest fragment, so jitter delays it more than an average probe. An
+// earlier queue makes the probes vary too, but it aggregates no responses.
+Duration CongestionWindow::UsualJitter() const {
+  return aggregation_.largest() > 0 ? probed_jitter_ : Duration();
+}
+
+bool CongestionWindow::IsStarting() const { return longest_queue_ <= kShortQueue + UsualJitter(); }
+
 Duration CongestionWindow::BaseRoundTrip() const {
   if (quickest_ == Duration::Max()) return probed_ == Duration::Max() ? Duration() : probed_;
   const Duration expected = probed_ == Duration::Max()
                                 ? std::min(quickest_, kUnprobedMax)
-                                : std::min(probed_, quickest_ + kProbedExcessMax);
+                                : std::min(probed_ + UsualJitter(), quickest_ + kProbedExcessMax);
   const Duration usual = is_route_proved_ ? std::max(expected, quickest_) : expected;
   return jitter_ > kSteady ? std::max(usual, quickest_ + jitter_) : usual;
+}
+
+// A new route can be so long that the window would not grow at all if its delay were a queue. The
+// time that a slow link needs for a few fragments must then not count against it.
+bool CongestionWindow::IsSteady(Duration round_trip) const {
+  const bool is_new_route = quickest_ > BaseRoundTrip() + kAlmostLongQueue;
+  const Duration tolerance = is_new_route ? std::max(round_trip / 8, kSteady) : kSteady;
+  return round_trip - tolerance < quickest_ && quickest_ < round_trip + tolerance;
 }
 
 // A slow link keeps its packets in order. So its queue cannot be the reason why later fragments
@@ -147,9 +168,12 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   MeasureJitter(reservation, round_trip);
   aggregation_.OnResponse(reservation.fragments, PaceOf(reservation, round_trip), now);
   // The route can have become longer than the probes say.
-  const bool is_steady = round_trip - kSteady < quickest_ && quickest_ < round_trip + kSteady;
-  const Duration base = std::min(is_steady ? quickest_ : BaseRoundTrip(), round_trip);
+  const Duration base = std::min(IsSteady(round_trip) ? quickest_ : BaseRoundTrip(), round_trip);
+  const int64_t growth_max = base > BaseRoundTrip() + kShortQueue ? kUnprobedGrowthMax : kGrowthMax;
   const Duration queue = std::max(round_trip - base, Duration::Micros(1));
+  // Only the second response can show whether the delay of the first is steady.
+  const bool is_first = quickest_ == Duration::Max() || newest_answered_ == 1;
+  if (!is_first) longest_queue_ = std::max(longest_queue_, queue);
   quickest_ = std::min(quickest_, round_trip);
   latest_ = round_trip;
   AdaptExtraEvents(reservation);
@@ -158,7 +182,7 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
   // they are spread over the whole round trip.
   const auto sent = static_cast<int64_t>(reservation.in_transit);
-  const Duration spread = is_starting_ ? Duration() : base;
+  const Duration spread = IsStarting() ? Duration() : base;
   const auto size_for = [&](Duration target) {
     return sent * (spread + target).micros() / (spread + queue).micros();
   };
@@ -167,7 +191,7 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
       std::min(std::max<int64_t>(size_for(base + kShortQueue), kModestSize), size_for(long_queue));
   const int64_t by_aggregation = std::min(
       static_cast<int64_t>(aggregation_.largest()) * kAggregates, size_for(kAggregatedDelayMax));
-  const int64_t size = std::min(std::max(by_queue, by_aggregation), sent * kGrowthMax);
+  const int64_t size = std::min(std::max(by_queue, by_aggregation), sent * growth_max);
   const bool may_shrink = queue > std::min(base + kJitterMax, long_queue);
   size_ = std::max(static_cast<size_t>(size), may_shrink ? kSizeMin : size_);
   CountLoss(reservation, 0);

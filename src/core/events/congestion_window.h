@@ -38,8 +38,8 @@ class CongestionWindow {
     bool is_ending() const { return is_last && !is_repeated; }
   };
 
-  // The round trip of probes to the member. Zero: it is unknown.
-  void SetProbedRoundTrip(Duration round_trip);
+  // The average round trip of probes to the member, and their mean deviation. Zero: unknown.
+  void SetProbedRoundTrip(Duration round_trip, Duration deviation = Duration());
 
   size_t events() const { return events_; }
   // Whether a further event must wait.
@@ -59,7 +59,7 @@ class CongestionWindow {
   bool is_fast() const { return size_ >= kModestSize; }
   // Whether a queue or loss has shown that the link has no room for this many fragments.
   bool HoldsLessThan(size_t fragments) const {
-    return (is_starting_ ? size_max_ : size_) < fragments;
+    return (IsStarting() ? size_max_ : size_) < fragments;
   }
   // The shortest round trip of any kind. Duration::Max(): there was none.
   Duration quickest() const { return is_route_proved_ ? quickest_ : std::min(probed_, quickest_); }
@@ -88,8 +88,14 @@ class CongestionWindow {
 
   size_t limit() const { return std::max(size_, std::min(trial_.size(), size_max_)); }
   size_t room() const { return limit() - std::min(limit(), in_transit_); }
+  // How much the probes say that jitter can add to their average.
+  Duration UsualJitter() const;
+  // Whether no response has shown a queue yet.
+  bool IsStarting() const;
   // The round trip without a queue.
   Duration BaseRoundTrip() const;
+  // Whether this round trip repeats the shortest one, so that its delay is probably no queue.
+  bool IsSteady(Duration round_trip) const;
   void CountLoss(const Reservation& reservation, size_t lost);
   void MeasureJitter(const Reservation& answered, Duration round_trip);
   void AdaptExtraEvents(const Reservation& answered);
@@ -106,9 +112,10 @@ class CongestionWindow {
   size_t extra_events_ = 0;   // so many of those may exceed kEventsMax
   uint64_t reservations_ = 0;
   uint64_t newest_answered_ = 0;  // the highest order with a response
-  bool is_starting_ = true;       // no response has shown a queue yet
   bool is_route_proved_ = false;  // by a trial, so the probes are out of date
   Duration jitter_;  // the most by which a response was slower than one that overtook it
+  Duration longest_queue_;
+  Duration probed_jitter_;                // by which a probe can exceed the average
   Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment in transit
   // Round trips:
   Duration probed_ = Duration::Max();

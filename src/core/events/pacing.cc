@@ -146,7 +146,8 @@ Duration Pacing::ProbedRoundTrip(const MemberView& member) const {
 CongestionWindow& Pacing::WindowOf(const HostId& member) {
   CongestionWindow& window = windows_.Use(member, turn_.now);
   const MemberView* const to = view_.Find(member);
-  if (to != nullptr && window.events() == 0) window.SetProbedRoundTrip(ProbedRoundTrip(*to));
+  if (to != nullptr && window.events() == 0)
+    window.SetProbedRoundTrip(ProbedRoundTrip(*to), RttDeviation(*to));
   return window;
 }
 

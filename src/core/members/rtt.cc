@@ -36,6 +36,10 @@ Duration SmoothedRtt(const MemberView& member) {
   return Duration::Micros(member.srtt_us8 * kUnitUs);
 }
 
+Duration RttDeviation(const MemberView& member) {
+  return Duration::Micros(member.rttvar_us8 * kUnitUs);
+}
+
 Duration AckTimeout(const MemberView& member, Duration min, Duration max) {
   if (member.srtt_us8 == 0) return max;
   const Duration timeout = Duration::Micros((member.srtt_us8 + 4 * member.rttvar_us8) * kUnitUs);

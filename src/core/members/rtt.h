@@ -13,6 +13,9 @@ void AddRttSample(Duration rtt, MemberView* member);
 // srtt; zero if never measured.
 Duration SmoothedRtt(const MemberView& member);
 
+// rttvar; zero if never measured.
+Duration RttDeviation(const MemberView& member);
+
 // clamp(srtt + 4 rttvar, min, max); max if never measured.
 Duration AckTimeout(const MemberView& member, Duration min, Duration max);
 

@@ -13,6 +13,11 @@ MemberView After(const std::vector<int64_t>& samples_us) {
   return member;
 }
 
+TEST(RttTest, ReportsTheDeviation) {
+  EXPECT_EQ(RttDeviation(After({})), Duration());
+  EXPECT_EQ(RttDeviation(After({1600, 800})), Duration::Micros(800));
+}
+
 // RFC 6298 section 2, to the unit of 8 us.
 TEST(RttTest, FollowsTheEstimatorOfRfc6298) {
   struct Case {

@@ -30,7 +30,7 @@ class CongestionWindowTest : public ::testing::Test {
     window_.Reserve(64, /*is_last=*/false, &reservation_);
     window_.OnResponseMissed(reservation_, received);
   }
-  // Two events are sent 20 ms apart. The second response takes 240 ms instead of 40.
+  // Two events are sent 40 ms apart. The second response takes 240 ms instead of 40.
   void TwoResponses(size_t second_fragments, Duration gap) {
     window_.SetProbedRoundTrip(Duration::Millis(40));
     CongestionWindow::Reservation first, second;
@@ -38,7 +38,7 @@ class CongestionWindowTest : public ::testing::Test {
     window_.AddEvent();
     window_.Reserve(4, /*is_last=*/false, &first);
     window_.Reserve(second_fragments, /*is_last=*/false, &second);
-    window_.OnFragmentsAnswered(first, Duration::Millis(260), now_);
+    window_.OnFragmentsAnswered(first, Duration::Millis(280), now_);
     now_ = now_ + gap;
     window_.OnFragmentsAnswered(second, Duration::Millis(240) + gap, now_);
     window_.RemoveEvent(&first);
@@ -196,6 +196,23 @@ TEST_F(CongestionWindowTest, ASteadyDelayIsALongerRouteAndNotAQueue) {
   EXPECT_LT(size(), 8u);
   for (const int64_t millis : {402, 399, 401, 403}) RoundTrip(millis);
   EXPECT_GT(size(), 32u);
+}
+
+TEST_F(CongestionWindowTest, GrowsFourfoldOnARouteThatTheProbesHaveNotSeen) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(400);
+  const size_t first = size();
+  RoundTrip(415);
+  EXPECT_EQ(size(), first * 4);
+}
+
+TEST_F(CongestionWindowTest, TheDeviationOfProbesDoesNotHideASlowLink) {
+  window_.SetProbedRoundTrip(Duration::Millis(60), /*deviation=*/Duration::Millis(50));
+  window_.AddEvent();
+  for (int i = 0; i < 10; ++i) {
+    RoundTripAtRate(15'000);
+    EXPECT_LE(size(), 32u);
+  }
 }
 
 TEST_F(CongestionWindowTest, LearnsALongerRouteWhileItIsInUse) {
