@@ -185,6 +185,18 @@ TEST_P(CongestionTest, AShortQueueDropsFewerFragmentsThanItDelivers) {
   EXPECT_LT(cluster_.network().counts().tail_drops, 1'000u);
 }
 
+// The queue holds 7 fragments, and the link 110 in each round trip. 1.0.0 needs 2.6 s.
+TEST_P(CongestionTest, AShortQueueOnAFastLinkGetsShortBursts) {
+  Start(2, 1, Site::kUntagged, {2'500'000, 6'500});
+  EXPECT_LE(DeliverOften(15, 60'000), 2'600);
+}
+
+// The short last fragment of a bundle often fits into the full queue. 1.0.0 needs 5.9 s.
+TEST_P(CongestionTest, AShortQueueIsNotMistakenForReordering) {
+  Start(2, 1, Site::kUntagged, {625'000, 6'500}, Duration::Millis(150));
+  EXPECT_LE(DeliverOften(400, 1'000), 5'900);
+}
+
 TEST_P(CongestionTest, ACatchUpOnAFastLinkDoesNotSlowTheNextBurst) {
   Start(2, 1, Site::kUntagged, {});
   const int64_t before = Deliver(0, 5'000, 200);

@@ -32,6 +32,8 @@ constexpr int64_t kAggregates = 8;
 constexpr Duration kAggregatedDelayMax = Duration::Millis(500);
 // Random loss stays below this on any link that is usable.
 constexpr size_t kLossPercentMax = 40;
+// After a queue has overflowed, a burst that is longer than any before is this part of the window.
+constexpr size_t kBurstsAfterOverflow = 8;
 // Up to this round trip, kEventsMax does not limit the rate, and it protects the socket's buffer.
 constexpr Duration kShortRoute = Duration::Millis(5);
 // Each event that ends allows one more beyond kEventsMax, and each loss takes many back. So there
@@ -75,6 +77,13 @@ void CongestionWindow::RemoveEvent(Reservation* reservation) {
 size_t CongestionWindow::RoomFor(const Reservation& reservation) const {
   const size_t others = in_transit_ - reservation.fragments;
   return others < limit() ? limit() - others : 1;
+}
+
+// If a lost response blocked a large part of the window, the link would be idle until its timeout.
+// A short queue drops the end of a long burst even if the link has room for the window.
+size_t CongestionWindow::share() const {
+  return std::min(std::max(limit() / std::max<size_t>(events_, 1), kFirstSize),
+                  std::max({size_max_ / kBurstsAfterOverflow, longest_burst_, kFirstBurst}));
 }
 
 void CongestionWindow::Reserve(size_t fragments, bool is_last, Reservation* reservation) {
@@ -177,7 +186,8 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   quickest_ = std::min(quickest_, round_trip);
   latest_ = round_trip;
   AdaptExtraEvents(reservation);
-  if (queue > kShortQueue) is_starting_ = false;
+  // The short last fragment of an event can fit into a queue that has dropped the others.
+  if (!reservation.is_last) longest_burst_ = std::max(longest_burst_, reservation.fragments);
 
   // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
   // they are spread over the whole round trip.
@@ -218,7 +228,9 @@ void CongestionWindow::CountLoss(const Reservation& reservation, size_t lost) {
     aggregation_.Decay();
     if (round.lost * 100 > round.sent * kLossPercentMax) {
       const size_t tried = std::min(round.peak, size_max_);
-      size_max_ = std::max({tried * (round.sent - round.lost) / round.sent, tried / 4, kSizeMin});
+      // The first time, shorter bursts may be enough.
+      const size_t least = size_max_ == kNoLimit ? std::min(tried, kModestSize) : kSizeMin;
+      size_max_ = std::max({tried * (round.sent - round.lost) / round.sent, tried / 4, least});
       round_.after = reservations_;
     } else if (size_ >= size_max_) {
       size_max_ += std::max<size_t>(size_max_ / 4, 1);
@@ -232,7 +244,10 @@ void CongestionWindow::OnHaveAnswered(Duration round_trip) {
   latest_ = std::max(latest_, round_trip);
 }
 
-Duration CongestionWindow::timeout() const { return std::min(latest_ * 3 / 2, kTimeoutMax); }
+// A fast link that has shown no queue may have no room for one, so a late response may be lost.
+Duration CongestionWindow::timeout() const {
+  return std::min(is_fast() && IsStarting() ? latest_ * 9 / 8 : latest_ * 3 / 2, kTimeoutMax);
+}
 
 CongestionWindow& CongestionWindows::Use(const HostId& member, TimePoint now) {
   if (now - swept_ >= kKeptFor) {

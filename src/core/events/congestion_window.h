@@ -49,9 +49,8 @@ class CongestionWindow {
   // The fragments that may replace those of this reservation. It is at least 1, so an event that
   // has begun never has to wait.
   size_t RoomFor(const Reservation& reservation) const;
-  // The most fragments for one of several events. If a lost response blocked a large part of the
-  // window, the link would be idle until its timeout.
-  size_t share() const { return std::max(limit() / std::max<size_t>(events_, 1), kFirstSize); }
+  // The most fragments that one event may send at once.
+  size_t share() const;
   // `is_last`: the member lacks no other fragments of the event.
   void Reserve(size_t fragments, bool is_last, Reservation* reservation);
 
@@ -86,6 +85,8 @@ class CongestionWindow {
     size_t peak = 0;  // the most that were in transit
   };
 
+  static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
+
   size_t limit() const { return std::max(size_, std::min(trial_.size(), size_max_)); }
   size_t room() const { return limit() - std::min(limit(), in_transit_); }
   // How much the probes say that jitter can add to their average.
@@ -102,10 +103,11 @@ class CongestionWindow {
   void FollowRoute(const Reservation& answered, Duration round_trip, bool is_delayed);
 
   size_t size_ = kFirstSize;
-  size_t size_max_ = std::numeric_limits<size_t>::max();  // a larger one has lost fragments
+  size_t size_max_ = kNoLimit;  // a larger one has lost fragments
   Round round_;
   RouteTrial trial_;
   Aggregation aggregation_;
+  size_t longest_burst_ = 0;  // whose end has arrived
   size_t in_transit_ = 0;
   size_t events_ = 0;
   size_t ending_events_ = 0;  // among them

@@ -59,6 +59,10 @@ struct Flight {
   uint32_t TryOf(const Answer& answer) const {
     return (answer.flight - earlier_tries) % kTriesMax + 1;
   }
+  // Whether this try was a Have that followed fragments without a response.
+  bool HasMissedResponse(uint32_t answered) const {
+    return data_try > 0 && earlier_tries + answered > data_try;
+  }
   // Of a response to this try. It is too long for one between the first try and the last.
   Duration RoundTripOf(uint32_t answered, TimePoint now) const {
     return now - (answered == tries ? sent : began);

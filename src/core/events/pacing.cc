@@ -95,7 +95,7 @@ size_t Pacing::NoteProgress(const HostId& from, const Answer& answer, Flight* fl
   if (flight->data_try == 0) {
     max =
         window.BurstAfterHave(flight->RoundTripOf(answered, turn_.now), answer.fragments.next > 0);
-  } else if (flight->earlier_tries + answered > flight->data_try && from == flight->first_to) {
+  } else if (flight->HasMissedResponse(answered) && from == flight->first_to) {
     window.OnResponseMissed(flight->reservation, received - before);
   }
   if (!flight->has_spoken) flight->ResetTries(turn_.now);

@@ -16,8 +16,8 @@ void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_know
   const std::vector<Range> parts = roster_.Split(range, kParts);
   const bool is_bundle = IsBundle(*event);
   const bool is_long = !is_bundle && !only_values_ && Mailer::IsLong(*event) && !event->is_large();
-  // The route can have become longer since the last burst.
-  if (is_bundle && bundles_to_.size() == 0) quickest_.fill(Duration::Max());
+  // The route can have changed since the last burst.
+  if (is_bundle && bundles_to_.size() == 0) bundle_burst_ = {};
   bool is_unsent = !is_known && event->sender == turn_.identity.id;
   for (const Range& part : parts) {
     const MemberView* const to = roster_.Draw(part, HostId());
@@ -176,8 +176,14 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
 }
 
 // The last fragment triggers the response. If most of the others are missing, it has probably
-// overtaken them, so they are retransmitted only if the next response lacks them too.
-Window Spreader::ChooseFragments(const Window& missing, Flight* flight) {
+// overtaken them, so they are retransmitted only if the next response lacks them too. But the short
+// last fragment of a bundle can also be the only one that fits into a full queue.
+Window Spreader::ChooseFragments(const Answer& answer, Flight* flight) {
+  const Window& missing = answer.fragments;
+  if (IsBundle(*flight->event)) {
+    bundle_burst_.has_loss |= flight->HasMissedResponse(flight->TryOf(answer));
+    if (bundle_burst_.has_loss) return missing;
+  }
   const int span = missing.held == 0 ? 0 : static_cast<int>(std::bit_width(missing.held)) + 1;
   const int holes = span - std::popcount(missing.held);
   const bool are_new = missing.next >= flight->received_end;
@@ -209,7 +215,7 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
   }
   flight->to = source.sender;
   flight->has_spoken = true;
-  const Window fragments = ChooseFragments(answer.fragments, flight);
+  const Window fragments = ChooseFragments(answer, flight);
   if (answer.fragments.next > flight->next_missing) {
     flight->next_missing = answer.fragments.next;
     flight->burst = NextBurst(*flight);
@@ -282,7 +288,7 @@ void Spreader::AdaptWindow(const Flight& flight, const HostId& from, uint32_t an
   if (flight.is_paced && flight.is_direct() && !pacing_.IsFast(flight.first_to)) return;
   if (IsBundle(*flight.event) && answered <= flight.tries) {
     const Duration round_trip = turn_.now - flight.began;
-    Duration& quickest = quickest_[mailer_.IsFar(from) ? 1 : 0];
+    Duration& quickest = bundle_burst_.quickest[mailer_.IsFar(from) ? 1 : 0];
     quickest = std::min(quickest, round_trip);
     if (round_trip > quickest + kQueueMax && window_ >= kWindowCalm) {
       window_ = std::max(window_ - kWindowStep, kWindowCalm);

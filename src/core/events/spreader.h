@@ -99,13 +99,20 @@ class Spreader {
   void Check() const;
 
  private:
+  // What the responses have shown since no bundle was in transit.
+  struct BundleBurst {
+    // The shortest round trip, to the own zone and to others.
+    std::array<Duration, 2> quickest = {Duration::Max(), Duration::Max()};
+    bool has_loss = false;
+  };
+
   // Begins a paced flight as soon as its member's window has room.
   void Enqueue(Flight flight, bool holds_sender);
   // Whether an earlier question for this receipt is probably still on its way.
   bool IsQuestionQueued(uint64_t request, const HostId& to) const;
   void AskSenderAboutTree(uint32_t number, const Flight& flight);
-  // The fragments to send after a response that reports these as `missing`.
-  static Window ChooseFragments(const Window& missing, Flight* flight);
+  // The fragments to send after this response.
+  Window ChooseFragments(const Answer& answer, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Flight* flight);
   void SendFragments(const Address& to, uint32_t number, const Window& fragments, Flight* flight);
   // Ends a paced flight whose member has responded late, if the event can take a better way: a
@@ -151,8 +158,7 @@ class Spreader {
   LookupMap<HostId, size_t> bundles_to_;  // open flights of bundles, by `first_to`
   size_t full_members_ = 0;               // that have kBundlesToOne bundles
   Pacing pacing_;
-  // The quickest answer to a bundle of the current burst, from the own zone and from others.
-  std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
+  BundleBurst bundle_burst_;
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
 };
 

@@ -162,16 +162,25 @@ TEST_F(CongestionWindowTest, ShrinksToWhatAShortQueueHasDeliveredAndRecoversSlow
   EXPECT_EQ(size(), 50u);
 }
 
+TEST_F(CongestionWindowTest, SendsShortBurstsAfterAQueueHasOverflowed) {
+  Overflow(/*received=*/28);
+  EXPECT_EQ(size(), 32u);
+  EXPECT_EQ(window_.share(), 8u) << "the longest burst that has arrived";
+}
+
 TEST_F(CongestionWindowTest, IgnoresRandomLoss) {
   Overflow(/*received=*/48);
   EXPECT_EQ(size(), 64u);
 }
 
-TEST_F(CongestionWindowTest, AnOutageLeavesAQuarterOfTheWindow) {
+TEST_F(CongestionWindowTest, AnOutageLeavesAModestWindowAndThenAQuarter) {
   Overflow(/*received=*/0);
-  EXPECT_EQ(size(), 16u);
+  EXPECT_EQ(size(), 32u);
   window_.OnResponseMissed(reservation_, 0);
-  EXPECT_EQ(size(), 16u) << "sent before the window shrank";
+  EXPECT_EQ(size(), 32u) << "sent before the window shrank";
+  window_.Reserve(32, /*is_last=*/false, &reservation_);
+  window_.OnResponseMissed(reservation_, 0);
+  EXPECT_EQ(size(), 8u);
 }
 
 TEST_F(CongestionWindowTest, JitterLeavesAModestWindow) {
@@ -319,6 +328,8 @@ TEST_F(CongestionWindowTest, ALongRouteIsCongestedOnlyWithALongQueue) {
 TEST_F(CongestionWindowTest, TheTimeoutFollowsTheLatestRoundTripUpToOneSecond) {
   window_.SetProbedRoundTrip(Duration::Millis(40));
   EXPECT_EQ(window_.timeout(), Duration::Millis(60));
+  RoundTrip(40);
+  EXPECT_EQ(window_.timeout(), Duration::Millis(45)) << "on a fast link without a queue";
   RoundTrip(200);
   EXPECT_EQ(window_.timeout(), Duration::Millis(300));
   window_.OnHaveAnswered(Duration::Seconds(2));
