@@ -31,8 +31,8 @@ absl::Status GracefulLeave::LeaveWhenDrained() {
   if (is_joining || std::ranges::any_of(members.all(), is_recipient)) {
     warning_ =
         "the last events of this member may be undelivered, because no peer has confirmed them; "
-        "an agent delivers them when it starts again, and otherwise you must repeat them "
-        "on another member";
+        "an agent sends them when it starts again, but members that have reported a gap by then "
+        "miss them; to be sure, repeat them on another member";
     runtime::LogWarning(runtime::DetailLine("leaving", warning_));
   }
   return driver_.Leave();
