@@ -24,6 +24,12 @@ def sh(script: str) -> None:
     subprocess.run(["sh", "-ec", script], check=True, stdin=subprocess.DEVNULL)
 
 
+def until_running(interface: str) -> str:
+    """A command that waits for a new link. Until it is running, members ignore its addresses."""
+    return (f"timeout 60 sh -c 'until ip link show {interface} | grep -q \"state UP\"; "
+            "do sleep 0.01; done'")
+
+
 def prepare(folder: str) -> None:
     """Makes a private /run with this folder. The name server of all hosts becomes 127.0.0.1.
 
@@ -131,6 +137,7 @@ class Network(Namespace):
                 f"peer name {port} netns {switch.name}",
                 "link set lo up", "link set eth0 up", f"address add {address}/24 dev eth0")
         switch.ip(f"link set {port} master br0 up")
+        self.sh(until_running("eth0"))
 
     def drop(self, *rules: str) -> None:
         """Replaces the firewall for what comes in."""

@@ -9,11 +9,12 @@ from tests.harness.rack import sh
 from tests.harness.rack import stays
 from tests.harness.rack import until
 from tests.harness.rack import with_tolerance
+from tests.harness.switches import until_running
 
 
 def add_interface(host, name, address):
     host.sh(f"ip link add {name} up type veth peer name z{name}; ip link set z{name} up\n"
-            f"ip address add {address} dev {name}")
+            f"ip address add {address} dev {name}; {until_running(name)}")
 
 
 class AdvertisedAddressTest(RackTest):
@@ -21,8 +22,8 @@ class AdvertisedAddressTest(RackTest):
     def test_the_first_join_succeeds_although_the_first_host_changes_its_address(self):
         first, second = self.rack.add(), self.rack.add()
         first.flags, second.flags = [], []
-        first.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
-                 "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
+        add_interface(first, "nat0", "10.0.2.15/24")
+        first.sh("ip route replace default dev nat0")
         first.start()
         second.start()
         self.assertEqual(first.members(), ["n1 10.0.2.15"])
@@ -34,8 +35,8 @@ class AdvertisedAddressTest(RackTest):
         first, second = self.rack.add(), self.rack.add()
         first.flags, second.flags = [], []
         for host in first, second:
-            host.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
-                    "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
+            add_interface(host, "nat0", "10.0.2.15/24")
+            host.sh("ip route replace default dev nat0")
             host.start()
         first.says("join 10.23.0.9", 1)
         self.assertEqual(first.members(), ["n1 10.0.2.15"])
@@ -45,8 +46,8 @@ class AdvertisedAddressTest(RackTest):
     def test_a_member_on_the_same_host_does_not_change_the_advertised_address(self):
         first = self.rack.add()
         first.flags = ["--join=10.22.0.50"]
-        first.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
-                 "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
+        add_interface(first, "nat0", "10.0.2.15/24")
+        first.sh("ip route replace default dev nat0")
         first.start()
         first.spawn(self.rack.program, "agent", "--name=local", "--profile=local",
                     "--bind=0.0.0.0:7947", "--advertise=10.0.2.15:7947", "--join=127.0.0.1",
