@@ -91,7 +91,7 @@ class CongestionWindow {
   size_t room() const { return limit() - std::min(limit(), in_transit_); }
   // How much the probes say that jitter can add to their average.
   Duration UsualJitter() const;
-  // Whether no response has shown a queue yet.
+  // Whether no response has shown a queue beyond that jitter.
   bool IsStarting() const;
   // The round trip without a queue.
   Duration BaseRoundTrip() const;

@@ -109,6 +109,7 @@ std::optional<Receipts::Question> Receipts::Take() {
            request.states[request.asked] == State::kConfirmed)
       ++request.asked;
     if (request.asked < request.members.size()) {
+      request.first_asked_at = std::min(request.first_asked_at, turn_.now);
       return Question{request.id, request.event, request.members[request.asked++]};
     }
     request.asked = 0;
@@ -123,17 +124,21 @@ std::optional<size_t> Receipts::Request::IndexOf(const HostId& member) const {
   return static_cast<size_t>(place - members.begin());
 }
 
-void Receipts::Confirm(uint64_t id, const HostId& member) {
-  for (size_t i = 0; i < requests_.size() && requests_[i].id <= id; ++i) {
+// A slow link keeps its packets in order, so no question from before this one is still queued.
+void Receipts::OnAnswer(uint64_t id, const HostId& member, bool has_it, TimePoint asked_at) {
+  std::optional<size_t> complete;
+  for (size_t i = 0; i < requests_.size(); ++i) {
     Request& request = requests_[i];
+    if (request.id > id && request.first_asked_at >= asked_at) continue;
     const std::optional<size_t> index = request.IndexOf(member);
     if (!index || request.states[*index] == State::kConfirmed) continue;
-    request.states[*index] = request.id == id ? State::kConfirmed : State::kOvertaken;
-    if (request.id == id && ++request.confirmed >= request.enough) return End(i);
+    const bool is_confirmed = has_it && request.id == id;
+    request.states[*index] = is_confirmed ? State::kConfirmed : State::kRepeatable;
+    if (is_confirmed && ++request.confirmed >= request.enough) complete = i;
   }
+  if (complete) End(*complete);
 }
 
-// A slow link keeps its packets in order, so an overtaken question was lost.
 bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
   size_t older = 0;
   for (const Request& request : requests_) {

@@ -95,9 +95,10 @@ class Receipts {
   };
   // The next member to ask now, if there is one.
   std::optional<Question> Take();
-  void Confirm(uint64_t request, const HostId& member);
+  // `asked_at`: when the answered question was sent, or earlier.
+  void OnAnswer(uint64_t request, const HostId& member, bool has_it, TimePoint asked_at);
   // Whether an unanswered question is worth repeating: it is among the member's oldest, or the
-  // member has confirmed a later event. Repeating all would fill a slow link.
+  // member has answered a later one. Repeating all would fill a slow link.
   bool MayRepeat(uint64_t request, const HostId& member) const;
 
   TimePoint next() const;    // when Run has something to do
@@ -106,7 +107,7 @@ class Receipts {
   void Run();
 
  private:
-  enum class State : uint8_t { kOpen, kOvertaken, kConfirmed };
+  enum class State : uint8_t { kOpen, kRepeatable, kConfirmed };
   struct Request {
     // Of the member in `members` and `states`.
     std::optional<size_t> IndexOf(const HostId& member) const;
@@ -120,6 +121,7 @@ class Receipts {
     size_t asked = 0;      // members in this round
     Duration wait;
     TimePoint ask_at = TimePoint::Never();
+    TimePoint first_asked_at = TimePoint::Never();
     TimePoint until;
   };
   void End(size_t index);

@@ -165,8 +165,9 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   if (flight->is_paced && source.sender == flight->first_to) pacing_.OnAnswer(*flight, answer);
   const HostId first_to = flight->first_to;
   UserEventRef received = answer.has_it ? flight->event : nullptr;
+  if (flight->request != 0)
+    receipts_.OnAnswer(flight->request, source.sender, answer.has_it, turn_.now - round_trip);
   if (answer.has_it) {
-    if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
     End(number);
   } else {
     SendMissing(source, answer, flight);

@@ -18,6 +18,21 @@ class ReceiptsTest : public ::testing::Test {
     while (const auto question = receipts_.Take()) asked.push_back(question->member);
     return asked;
   }
+  void Confirm(uint64_t request, const HostId& member) {
+    receipts_.OnAnswer(request, member, /*has_it=*/true, h_.turn.now);
+  }
+  // Sends five events, and asks for their receipts.
+  std::vector<uint64_t> AskForFive() {
+    std::vector<uint64_t> requests;
+    for (uint64_t number = 1; number <= 5; ++number) {
+      requests.push_back(
+          receipts_.Begin(Shared(MakeEvent(0, number)), others_, 4, Duration::Seconds(5)));
+      receipts_.Left({1, number}, kWait);
+    }
+    h_.Pass(kWait);
+    EXPECT_EQ(Asked().size(), 15u);
+    return requests;
+  }
   const std::vector<EventReport>& reports() const { return h_.effects.event_reports(); }
 
   PartHarness h_;
@@ -33,14 +48,14 @@ TEST_F(ReceiptsTest, AsksThoseThatHaveNotConfirmed) {
   receipts_.Left({1, 1}, kWait);
   h_.Pass(kWait);
   EXPECT_EQ(Asked(), others_);
-  receipts_.Confirm(request, IdOf(2));
-  receipts_.Confirm(request, IdOf(2));
-  receipts_.Confirm(request, IdOf(9));
+  Confirm(request, IdOf(2));
+  Confirm(request, IdOf(2));
+  Confirm(request, IdOf(9));
   h_.Pass(kWait);
   EXPECT_EQ(Asked(), (std::vector<HostId>{IdOf(1), IdOf(3)}));
-  receipts_.Confirm(request, IdOf(1));
+  Confirm(request, IdOf(1));
   EXPECT_TRUE(reports().empty());
-  receipts_.Confirm(request, IdOf(3));
+  Confirm(request, IdOf(3));
   ASSERT_EQ(reports().size(), 1u);
   EXPECT_EQ(reports()[0].expected, 4u);
   EXPECT_TRUE(reports()[0].missing.empty());
@@ -51,11 +66,37 @@ TEST_F(ReceiptsTest, NamesTheMissingWhenTheTimeIsUp) {
   const uint64_t request =
       receipts_.Begin(Shared(MakeEvent(0, 1)), others_, 9, Duration::Seconds(5));
   receipts_.Left({1, 1}, kWait);
-  receipts_.Confirm(request, IdOf(2));
+  Confirm(request, IdOf(2));
   h_.Pass(Duration::Seconds(5));
   receipts_.Run();
   ASSERT_EQ(reports().size(), 1u);
   EXPECT_EQ(reports()[0].missing, (std::vector<HostId>{IdOf(1), IdOf(3)}));
+}
+
+TEST_F(ReceiptsTest, RepeatsOnlyTheTwoOldestQuestionsToEachMember) {
+  const std::vector<uint64_t> requests = AskForFive();
+  EXPECT_TRUE(receipts_.MayRepeat(requests[1], IdOf(1)));
+  EXPECT_FALSE(receipts_.MayRepeat(requests[2], IdOf(1)));
+  Confirm(requests[0], IdOf(1));
+  EXPECT_TRUE(receipts_.MayRepeat(requests[2], IdOf(1)));
+  EXPECT_FALSE(receipts_.MayRepeat(requests[3], IdOf(1)));
+  EXPECT_FALSE(receipts_.MayRepeat(requests[2], IdOf(2)));
+}
+
+TEST_F(ReceiptsTest, RepeatsAllQuestionsAfterAResponseToARepetition) {
+  const std::vector<uint64_t> requests = AskForFive();
+  h_.Pass(kWait);
+  Confirm(requests[0], IdOf(1));
+  EXPECT_TRUE(receipts_.MayRepeat(requests[4], IdOf(1)));
+}
+
+TEST_F(ReceiptsTest, EventsThatAMemberStillLacksHoldBackNoQuestion) {
+  const std::vector<uint64_t> requests = AskForFive();
+  receipts_.OnAnswer(requests[2], IdOf(1), /*has_it=*/false, h_.turn.now);
+  EXPECT_TRUE(receipts_.MayRepeat(requests[4], IdOf(1)));
+  h_.Pass(Duration::Seconds(5));
+  receipts_.Run();
+  EXPECT_EQ(reports().at(2).missing, others_);
 }
 
 }  // namespace
