@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "gtest/gtest.h"
 #include "src/sim/cluster.h"
@@ -122,6 +123,13 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     }
     cluster_.events().SetListener(nullptr);
     return (cluster_.now() - start).millis();
+  }
+  // From now on, this host neither sends nor receives for half a second.
+  void BeginOutage(int host) {
+    const TimePoint end = cluster_.now() + Duration::Millis(500);
+    cluster_.network().SetFilter([this, host, end](int from, int to, Transports, std::string_view) {
+      return (from == host || to == host) && cluster_.now() < end;
+    });
   }
   uint64_t Suspicions() const {
     uint64_t suspicions = 0;
@@ -416,6 +424,20 @@ TEST_P(CongestionTest, ManyParallelReceiptsRepairLoss) {
   Start(5, 0, Site::kUntagged, {});
   cluster_.network().SetLoss(200'000);
   EXPECT_LE(SendWithReceipts(135, 10, 60, /*interval=*/Duration()), 400);
+}
+
+// Repeated questions must not fill the link. 1.0.0 needs 5 s on average, or times out.
+TEST_P(CongestionTest, ManyParallelReceiptsRecoverFromAnOutageOfASlowLink) {
+  Start(5, 1, Site::kUntagged, k256Kbit, Duration::Millis(1));
+  BeginOutage(4);
+  EXPECT_LE(SendWithReceipts(64, 20, 64, Duration::Millis(5)), 2'500);
+}
+
+// One copy needs 0.6 s. 1.0.0 needs 5 s.
+TEST_P(CongestionTest, QuestionsForReceiptsLeaveRoomForTheEventsAfterAnOutage) {
+  Start(5, 1, Site::kUntagged, k256Kbit, Duration::Millis(1));
+  BeginOutage(4);
+  EXPECT_LE(SendWithReceipts(4, 4'000, 4, Duration::Millis(5)), 3'000);
 }
 
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.

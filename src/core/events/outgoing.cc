@@ -80,7 +80,7 @@ uint64_t Receipts::Begin(UserEventRef event, std::vector<HostId> others, size_t 
   request.event = std::move(event);
   request.enough = std::min(enough, others.size() + 1);
   request.members = std::move(others);
-  request.states.resize(request.members.size(), State::kOpen);
+  request.states.resize(request.members.size());
   request.until = turn_.now + patience;
   requests_.push_back(std::move(request));
   return requests_.back().id;
@@ -105,11 +105,9 @@ void Receipts::Left(const Sequence& sequence, Duration wait) {
 std::optional<Receipts::Question> Receipts::Take() {
   for (Request& request : requests_) {
     if (request.ask_at > turn_.now) continue;
-    while (request.asked < request.members.size() &&
-           request.states[request.asked] == State::kConfirmed)
+    while (request.asked < request.members.size() && request.states[request.asked].is_confirmed)
       ++request.asked;
     if (request.asked < request.members.size()) {
-      request.first_asked_at = std::min(request.first_asked_at, turn_.now);
       return Question{request.id, request.event, request.members[request.asked++]};
     }
     request.asked = 0;
@@ -124,17 +122,31 @@ std::optional<size_t> Receipts::Request::IndexOf(const HostId& member) const {
   return static_cast<size_t>(place - members.begin());
 }
 
+void Receipts::OnAsked(uint64_t id, const HostId& member) {
+  const auto request = std::ranges::find(requests_, id, &Request::id);
+  if (request == requests_.end()) return;
+  const std::optional<size_t> index = request->IndexOf(member);
+  if (index && !request->states[*index].is_confirmed) request->states[*index].asked_at = turn_.now;
+}
+
 // A slow link keeps its packets in order, so no question from before this one is still queued.
 void Receipts::OnAnswer(uint64_t id, const HostId& member, bool has_it, TimePoint asked_at) {
   std::optional<size_t> complete;
   for (size_t i = 0; i < requests_.size(); ++i) {
     Request& request = requests_[i];
-    if (request.id > id && request.first_asked_at >= asked_at) continue;
     const std::optional<size_t> index = request.IndexOf(member);
-    if (!index || request.states[*index] == State::kConfirmed) continue;
-    const bool is_confirmed = has_it && request.id == id;
-    request.states[*index] = is_confirmed ? State::kConfirmed : State::kRepeatable;
-    if (is_confirmed && ++request.confirmed >= request.enough) complete = i;
+    if (!index || request.states[*index].is_confirmed) continue;
+    State& state = request.states[*index];
+    state.round_trip = turn_.now - asked_at;
+    if (has_it && request.id == id) {
+      state.is_confirmed = true;
+      state.asked_at = TimePoint::Never();
+      if (++request.confirmed >= request.enough) complete = i;
+    } else if (std::pair(state.asked_at, request.id) <= std::pair(asked_at, id)) {
+      const bool is_overdue = request.id != id && state.asked_at + request.wait <= turn_.now;
+      if (is_overdue) request.ask_at = std::min(request.ask_at, turn_.now);
+      state.asked_at = TimePoint::Never();
+    }
   }
   if (complete) End(*complete);
 }
@@ -142,11 +154,19 @@ void Receipts::OnAnswer(uint64_t id, const HostId& member, bool has_it, TimePoin
 bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
   size_t older = 0;
   for (const Request& request : requests_) {
-    if (request.id >= id) break;
+    if (request.id > id) break;
     const std::optional<size_t> index = request.IndexOf(member);
-    if (index && request.states[*index] == State::kOpen && ++older == kRepeatedMax) return false;
+    if (!index) continue;
+    const State& state = request.states[*index];
+    if (state.asked_at.is_never()) {
+      if (request.id == id) return true;
+    } else if (request.id < id) {
+      ++older;
+    } else if (turn_.now < state.asked_at + state.round_trip / 2) {
+      return false;
+    }
   }
-  return true;
+  return older < kRepeatedMax;
 }
 
 void Receipts::End(size_t index) {
@@ -156,7 +176,7 @@ void Receipts::End(size_t index) {
   report.request = request.id;
   report.expected = request.members.size() + 1;
   for (size_t i = 0; i < request.members.size(); ++i) {
-    if (request.states[i] != State::kConfirmed) report.missing.push_back(request.members[i]);
+    if (!request.states[i].is_confirmed) report.missing.push_back(request.members[i]);
   }
   tools_.Report(std::move(report));
 }

@@ -95,10 +95,13 @@ class Receipts {
   };
   // The next member to ask now, if there is one.
   std::optional<Question> Take();
+  // A message for this request, a question or the event itself, has been sent to the member.
+  void OnAsked(uint64_t request, const HostId& member);
   // `asked_at`: when the answered question was sent, or earlier.
   void OnAnswer(uint64_t request, const HostId& member, bool has_it, TimePoint asked_at);
-  // Whether an unanswered question is worth repeating: it is among the member's oldest, or the
-  // member has answered a later one. Repeating all would fill a slow link.
+  // Whether a question is worth repeating: the member has answered one that was sent later, or it
+  // is among the member's oldest, and was last sent at least half a round trip ago. Both depend on
+  // the member's responses, so the repetitions slow down with its link.
   bool MayRepeat(uint64_t request, const HostId& member) const;
 
   TimePoint next() const;    // when Run has something to do
@@ -107,7 +110,12 @@ class Receipts {
   void Run();
 
  private:
-  enum class State : uint8_t { kOpen, kRepeatable, kConfirmed };
+  struct State {
+    bool is_confirmed = false;
+    // When the last question was sent. Never: no question can still be in transit.
+    TimePoint asked_at = TimePoint::Never();
+    Duration round_trip;  // of the member's last response, for any request
+  };
   struct Request {
     // Of the member in `members` and `states`.
     std::optional<size_t> IndexOf(const HostId& member) const;
@@ -121,7 +129,6 @@ class Receipts {
     size_t asked = 0;      // members in this round
     Duration wait;
     TimePoint ask_at = TimePoint::Never();
-    TimePoint first_asked_at = TimePoint::Never();
     TimePoint until;
   };
   void End(size_t index);

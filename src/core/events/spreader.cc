@@ -125,10 +125,11 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
-  // The try still counts, so that a slow member shrinks the window.
-  const bool is_repeated_question =
-      flight->request != 0 && flight->tries > 1 && !flight->has_spoken;
-  if (is_repeated_question && !receipts_.MayRepeat(flight->request, flight->to)) return;
+  if (flight->request != 0) {
+    // The try still counts, so that a slow member shrinks the window.
+    if (flight->tries > 1 && !receipts_.MayRepeat(flight->request, flight->to)) return;
+    receipts_.OnAsked(flight->request, flight->to);
+  }
   const Address& address = to->attributes().address;
   const uint32_t stamp = flight->Stamp(number);
   const UserEvent& event = *flight->event;
@@ -143,6 +144,7 @@ void Spreader::SendFragments(const Address& to, uint32_t number, const Window& f
                              Flight* flight) {
   flight->data_try = flight->earlier_tries + flight->tries;
   flight->data_sent = turn_.now;
+  if (flight->request != 0) receipts_.OnAsked(flight->request, flight->to);
   mailer_.SendEvent(to, flight->event, {.flight = flight->Stamp(number), .range = flight->range},
                     fragments, flight->burst);
 }
@@ -208,8 +210,8 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
     if (AvoidQueue(number, source.sender, flight->RoundTripOf(answered, turn_.now))) return;
     max = pacing_.NoteProgress(source.sender, answer, flight);
   } else if (flight->is_distant() && !flight->has_spoken) {
-    // Requests for a receipt are repeated, so several flights would send the same fragments.
-    if (flight->request != 0) return End(number);
+    // Requests for a receipt are repeated, so several flights would send the same long event.
+    if (flight->request != 0 && Mailer::IsLong(*flight->event)) return End(number);
     BeginDistantTransfer(answer.fragments, flight);
   } else if (answered != flight->tries) {
     return;  // what we have sent since may have changed that

@@ -15,7 +15,10 @@ class ReceiptsTest : public ::testing::Test {
   // The members that are asked now.
   std::vector<HostId> Asked() {
     std::vector<HostId> asked;
-    while (const auto question = receipts_.Take()) asked.push_back(question->member);
+    while (const auto question = receipts_.Take()) {
+      receipts_.OnAsked(question->request, question->member);
+      asked.push_back(question->member);
+    }
     return asked;
   }
   void Confirm(uint64_t request, const HostId& member) {
@@ -88,6 +91,39 @@ TEST_F(ReceiptsTest, RepeatsAllQuestionsAfterAResponseToARepetition) {
   h_.Pass(kWait);
   Confirm(requests[0], IdOf(1));
   EXPECT_TRUE(receipts_.MayRepeat(requests[4], IdOf(1)));
+}
+
+TEST_F(ReceiptsTest, AResponsePermitsOnlyOneRepetition) {
+  const std::vector<uint64_t> requests = AskForFive();
+  h_.Pass(kWait);
+  const TimePoint repeated_at = h_.turn.now;
+  Confirm(requests[0], IdOf(1));
+  h_.Pass(kWait);
+  Asked();
+  EXPECT_FALSE(receipts_.MayRepeat(requests[4], IdOf(1)));
+  receipts_.OnAnswer(requests[1], IdOf(1), /*has_it=*/true, repeated_at);
+  EXPECT_FALSE(receipts_.MayRepeat(requests[4], IdOf(1))) << "that question was sent earlier";
+}
+
+TEST_F(ReceiptsTest, RepeatsTheOldestQuestionsOnlyTwicePerRoundTrip) {
+  const std::vector<uint64_t> requests = AskForFive();
+  const TimePoint asked_at = h_.turn.now;
+  h_.Pass(Duration::Millis(400));
+  receipts_.OnAsked(requests[1], IdOf(1));
+  receipts_.OnAnswer(requests[0], IdOf(1), /*has_it=*/true, asked_at);
+  h_.Pass(Duration::Millis(199));
+  EXPECT_FALSE(receipts_.MayRepeat(requests[1], IdOf(1)));
+  h_.Pass(Duration::Millis(1));
+  EXPECT_TRUE(receipts_.MayRepeat(requests[1], IdOf(1)));
+}
+
+TEST_F(ReceiptsTest, AnOverdueQuestionIsRepeatedAsSoonAsTheMemberResponds) {
+  const std::vector<uint64_t> requests = AskForFive();
+  h_.Pass(kWait);
+  while (receipts_.Take()) continue;  // none of them is sent
+  ASSERT_GT(receipts_.ask_at(), h_.turn.now);
+  Confirm(requests[0], IdOf(1));
+  EXPECT_EQ(receipts_.ask_at(), h_.turn.now);
 }
 
 TEST_F(ReceiptsTest, EventsThatAMemberStillLacksHoldBackNoQuestion) {
