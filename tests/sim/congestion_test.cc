@@ -447,6 +447,30 @@ TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   EXPECT_LE(DeliverOften(30, 60'000), 1'700);
 }
 
+// Of every six data datagrams, three are lost. Waiting for them to arrive late would take 10.7 s.
+TEST_P(CongestionTest, LossInShortBurstsOfALargeValueIsNotMistakenForReordering) {
+  Start(2, 1, Site::kZone, {});
+  int datagrams = 0;
+  cluster_.network().SetFilter([&](int, int, Transports, std::string_view bytes) {
+    return bytes.size() > 500 && datagrams++ % 6 < 3;
+  });
+  bool has_arrived = false;
+  cluster_.events().SetListener([&](int host, const core::EventReport& report) {
+    has_arrived |= host == 1 && report.event && report.event->name == "config";
+  });
+  core::events::Draft value;
+  value.name = "config";
+  value.key = "k";
+  value.is_retained = true;
+  value.payload = std::string(200'000, 'a');
+  const TimePoint start = cluster_.now();
+  ASSERT_TRUE(cluster_.events().Send(0, value).status.ok());
+  cluster_.RunUntil([&] { return has_arrived; }, Duration::Seconds(120));
+  EXPECT_LE((cluster_.now() - start).millis(), 9'000);
+  cluster_.events().SetListener(nullptr);
+  cluster_.network().SetFilter(nullptr);
+}
+
 // The values need 3.3 s.
 TEST_P(CongestionTest, ANewMemberFetchesManyValuesWithoutASuspicion) {
   constexpr size_t kValues = 60;

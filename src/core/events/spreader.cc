@@ -191,6 +191,8 @@ Window Spreader::ChooseFragments(const Answer& answer, Flight* flight) {
   const int holes = span - std::popcount(missing.held);
   const bool are_new = missing.next >= flight->received_end;
   flight->received_end = missing.next + static_cast<uint64_t>(span);
+  // Loss keeps the bursts of a large value short, and often takes most of a short one.
+  if (flight->event->is_large() && flight->burst <= Flight::kFirstBurst) return missing;
   return are_new && 2 * holes > flight->burst ? Window{flight->received_end} : missing;
 }
 
