@@ -169,6 +169,15 @@ bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
   return older < kRepeatedMax;
 }
 
+bool Receipts::IsPrompt(uint64_t id, const HostId& member, Duration max) const {
+  const auto request = std::ranges::find(requests_, id, &Request::id);
+  if (request == requests_.end()) return false;
+  const std::optional<size_t> index = request->IndexOf(member);
+  if (!index) return false;
+  const Duration round_trip = request->states[*index].round_trip;
+  return round_trip != Duration() && round_trip <= max;
+}
+
 void Receipts::End(size_t index) {
   const Request request = std::move(requests_[index]);
   requests_.erase(requests_.begin() + static_cast<ptrdiff_t>(index));

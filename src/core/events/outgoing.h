@@ -103,6 +103,8 @@ class Receipts {
   // is among the member's oldest, and was last sent at least half a round trip ago. Both depend on
   // the member's responses, so the repetitions slow down with its link.
   bool MayRepeat(uint64_t request, const HostId& member) const;
+  // Whether the member has responded since the request began, and last did so within this time.
+  bool IsPrompt(uint64_t request, const HostId& member, Duration max) const;
 
   TimePoint next() const;    // when Run has something to do
   TimePoint ask_at() const;  // when Take returns a question

@@ -117,6 +117,18 @@ TEST_F(ReceiptsTest, RepeatsTheOldestQuestionsOnlyTwicePerRoundTrip) {
   EXPECT_TRUE(receipts_.MayRepeat(requests[1], IdOf(1)));
 }
 
+TEST_F(ReceiptsTest, OnlyATimelyResponseMakesAMemberPrompt) {
+  const std::vector<uint64_t> requests = AskForFive();
+  const TimePoint asked_at = h_.turn.now;
+  h_.Pass(kWait * 2);
+  EXPECT_FALSE(receipts_.IsPrompt(requests[4], IdOf(1), kWait));
+  receipts_.OnAnswer(requests[0], IdOf(1), /*has_it=*/true, asked_at);
+  EXPECT_FALSE(receipts_.IsPrompt(requests[4], IdOf(1), kWait));
+  receipts_.OnAnswer(requests[1], IdOf(1), /*has_it=*/true, asked_at + kWait);
+  EXPECT_TRUE(receipts_.IsPrompt(requests[4], IdOf(1), kWait));
+  EXPECT_FALSE(receipts_.IsPrompt(requests[4], IdOf(2), kWait));
+}
+
 TEST_F(ReceiptsTest, AnOverdueQuestionIsRepeatedAsSoonAsTheMemberResponds) {
   const std::vector<uint64_t> requests = AskForFive();
   h_.Pass(kWait);
