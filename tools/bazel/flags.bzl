@@ -73,7 +73,7 @@ def _below(parent, names):
 
 # These parts of the library run seldom, or wait for the system. Its size has a limit.
 _SMALL = (_below("src", "embed member model store/disk") +
-          _below("src/core", "asking detours joining judging network self syncing") +
+          _below("src/core", "asking detours joining judging network self shown syncing") +
           _below("src/runtime", "checks embedding programs"))
 
 # These parts of the program format text, run once, or wait for another process. They compile much
