@@ -151,31 +151,23 @@ void Receipts::OnAnswer(uint64_t id, const HostId& member, bool has_it, TimePoin
   if (complete) End(*complete);
 }
 
-bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
+bool Receipts::MayRepeat(uint64_t id, const HostId& member, Duration unqueued) const {
   size_t older = 0;
   for (const Request& request : requests_) {
     if (request.id > id) break;
     const std::optional<size_t> index = request.IndexOf(member);
     if (!index) continue;
     const State& state = request.states[*index];
-    if (state.asked_at.is_never()) {
-      if (request.id == id) return true;
-    } else if (request.id < id) {
-      ++older;
-    } else if (turn_.now < state.asked_at + state.round_trip / 2) {
-      return false;
+    const bool is_in_transit = !state.asked_at.is_never();
+    if (request.id < id) {
+      if (is_in_transit) ++older;
+      continue;
     }
+    const bool has_no_queue = state.round_trip != Duration() && state.round_trip <= unqueued;
+    if (!is_in_transit || has_no_queue) return true;
+    if (turn_.now < state.asked_at + state.round_trip / 2) return false;
   }
   return older < kRepeatedMax;
-}
-
-bool Receipts::IsPrompt(uint64_t id, const HostId& member, Duration max) const {
-  const auto request = std::ranges::find(requests_, id, &Request::id);
-  if (request == requests_.end()) return false;
-  const std::optional<size_t> index = request->IndexOf(member);
-  if (!index) return false;
-  const Duration round_trip = request->states[*index].round_trip;
-  return round_trip != Duration() && round_trip <= max;
 }
 
 void Receipts::End(size_t index) {

@@ -101,10 +101,9 @@ class Receipts {
   void OnAnswer(uint64_t request, const HostId& member, bool has_it, TimePoint asked_at);
   // Whether a question is worth repeating: the member has answered one that was sent later, or it
   // is among the member's oldest, and was last sent at least half a round trip ago. Both depend on
-  // the member's responses, so the repetitions slow down with its link.
-  bool MayRepeat(uint64_t request, const HostId& member) const;
-  // Whether the member has responded since the request began, and last did so within this time.
-  bool IsPrompt(uint64_t request, const HostId& member, Duration max) const;
+  // the member's responses, so the repetitions slow down with its link. So is any question if the
+  // member's last response took at most `unqueued`: without a queue, a timeout means loss.
+  bool MayRepeat(uint64_t request, const HostId& member, Duration unqueued = Duration()) const;
 
   TimePoint next() const;    // when Run has something to do
   TimePoint ask_at() const;  // when Take returns a question

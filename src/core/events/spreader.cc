@@ -126,11 +126,10 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   if (flight->request != 0) {
-    // If other responses show no queue, the first timeout means loss.
-    const bool is_lost = flight->tries == 2 && receipts_.IsPrompt(flight->request, flight->to,
-                                                                  SmoothedRtt(*to) + kQueueMax);
+    // At later timeouts, the member's last response is too old to rule out a queue.
+    const Duration unqueued = flight->tries == 2 ? SmoothedRtt(*to) + kQueueMax : Duration();
     // The try still counts, so that a slow member shrinks the window.
-    if (flight->tries > 1 && !is_lost && !receipts_.MayRepeat(flight->request, flight->to)) return;
+    if (flight->tries > 1 && !receipts_.MayRepeat(flight->request, flight->to, unqueued)) return;
     receipts_.OnAsked(flight->request, flight->to);
   }
   const Address& address = to->attributes().address;
