@@ -440,6 +440,15 @@ TEST_P(CongestionTest, QuestionsForReceiptsLeaveRoomForTheEventsAfterAnOutage) {
   EXPECT_LE(SendWithReceipts(4, 4'000, 4, Duration::Millis(5)), 3'000);
 }
 
+// 1.0.0 needs 48 ms.
+TEST_P(CongestionTest, OverlappingQuestionsToANearMemberRepairLoss) {
+  Start(8, 0, Site::kUntagged, {});
+  cluster_.network().SetLoss(100'000);
+  int64_t millis = 0;
+  for (int round = 0; round < 60; ++round) millis += SendWithReceipts(32, 20, 32, Duration());
+  EXPECT_LE(millis / 60, 52);
+}
+
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.
 TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   cluster_.network().SetLinkJitter(Duration::Millis(10));

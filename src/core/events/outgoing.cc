@@ -165,7 +165,8 @@ bool Receipts::MayRepeat(uint64_t id, const HostId& member, Duration unqueued) c
     }
     const bool has_no_queue = state.round_trip != Duration() && state.round_trip <= unqueued;
     if (!is_in_transit || has_no_queue) return true;
-    if (turn_.now < state.asked_at + state.round_trip / 2) return false;
+    if (state.round_trip > Mailer::kNearMax && turn_.now < state.asked_at + state.round_trip / 2)
+      return false;
   }
   return older < kRepeatedMax;
 }
