@@ -124,11 +124,12 @@ class CongestionTest : public ::testing::TestWithParam<uint64_t> {
     cluster_.events().SetListener(nullptr);
     return (cluster_.now() - start).millis();
   }
-  // From now on, this host neither sends nor receives for half a second.
-  void BeginOutage(int host) {
-    const TimePoint end = cluster_.now() + Duration::Millis(500);
-    cluster_.network().SetFilter([this, host, end](int from, int to, Transports, std::string_view) {
-      return (from == host || to == host) && cluster_.now() < end;
+  // After the delay, this host neither sends nor receives for half a second.
+  void BeginOutage(int host, Duration delay = Duration()) {
+    const TimePoint begin = cluster_.now() + delay;
+    cluster_.network().SetFilter([=, this](int from, int to, Transports, std::string_view) {
+      const Duration since = cluster_.now() - begin;
+      return (from == host || to == host) && since >= Duration() && since < Duration::Millis(500);
     });
   }
   uint64_t Suspicions() const {
@@ -447,6 +448,13 @@ TEST_P(CongestionTest, OverlappingQuestionsToANearMemberRepairLoss) {
   int64_t millis = 0;
   for (int round = 0; round < 60; ++round) millis += SendWithReceipts(32, 20, 32, Duration());
   EXPECT_LE(millis / 60, 52);
+}
+
+// The events arrive, but their receipts do not. 1.0.0 needs 40 to 100 ms after the outage.
+TEST_P(CongestionTest, ParallelReceiptsOnALongRouteFollowAnOutageWithoutDelay) {
+  Start(5, 2, Site::kZone, {});
+  BeginOutage(4, /*delay=*/Duration::Millis(30));
+  EXPECT_LE(SendWithReceipts(32, 20, 32, Duration()), 630);
 }
 
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.

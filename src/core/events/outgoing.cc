@@ -151,7 +151,7 @@ void Receipts::OnAnswer(uint64_t id, const HostId& member, bool has_it, TimePoin
   if (complete) End(*complete);
 }
 
-bool Receipts::MayRepeat(uint64_t id, const HostId& member, Duration unqueued) const {
+bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
   size_t older = 0;
   for (const Request& request : requests_) {
     if (request.id > id) break;
@@ -163,12 +163,18 @@ bool Receipts::MayRepeat(uint64_t id, const HostId& member, Duration unqueued) c
       if (is_in_transit) ++older;
       continue;
     }
-    const bool has_no_queue = state.round_trip != Duration() && state.round_trip <= unqueued;
-    if (!is_in_transit || has_no_queue) return true;
+    if (!is_in_transit) return true;
     if (state.round_trip > Mailer::kNearMax && turn_.now < state.asked_at + state.round_trip / 2)
       return false;
   }
   return older < kRepeatedMax;
+}
+
+Duration Receipts::LastRoundTrip(uint64_t id, const HostId& member) const {
+  const auto request = std::ranges::find(requests_, id, &Request::id);
+  if (request == requests_.end()) return Duration();
+  const std::optional<size_t> index = request->IndexOf(member);
+  return index ? request->states[*index].round_trip : Duration();
 }
 
 void Receipts::End(size_t index) {

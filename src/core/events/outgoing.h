@@ -100,10 +100,11 @@ class Receipts {
   // `asked_at`: when the answered question was sent, or earlier.
   void OnAnswer(uint64_t request, const HostId& member, bool has_it, TimePoint asked_at);
   // Whether a question is worth repeating: the member has answered one that was sent later, or it
-  // is among the member's oldest, and was last sent at least half a round trip ago. Both depend on
-  // the member's responses, so the repetitions slow down with its link. So is any question if the
-  // member's last response took at most `unqueued`: without a queue, a timeout means loss.
-  bool MayRepeat(uint64_t request, const HostId& member, Duration unqueued = Duration()) const;
+  // is among the member's oldest, and was last sent at least half a long round trip ago. Both
+  // depend on the member's responses, so the repetitions slow down with its link.
+  bool MayRepeat(uint64_t request, const HostId& member) const;
+  // Of the member's last response since this request began. Zero: there was none.
+  Duration LastRoundTrip(uint64_t request, const HostId& member) const;
 
   TimePoint next() const;    // when Run has something to do
   TimePoint ask_at() const;  // when Take returns a question

@@ -54,7 +54,8 @@ void Spreader::Enqueue(Flight flight, bool holds_sender) {
 
 void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t request) {
   const MemberView* const member = view_.Find(to);
-  if (member == nullptr || !mailer_.CanRead(to, *event) || IsQuestionQueued(request, to)) return;
+  if (member == nullptr || !mailer_.CanRead(to, *event) || IsQuestionQueued(request, *member))
+    return;
   Flight flight{.event = event,
                 .range = {to.hi, to.hi},
                 .is_known = true,
@@ -66,11 +67,23 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
 }
 
 // Random loss rarely outlasts the quick tries, so the question is probably in a queue.
-bool Spreader::IsQuestionQueued(uint64_t request, const HostId& to) const {
-  return request != 0 && !flights_.All([&](uint32_t, const Flight& flight) {
-    if (flight.request != request || flight.to != to) return true;
-    return (flight.tries <= kQuickTries || flight.is_distant()) && receipts_.MayRepeat(request, to);
+bool Spreader::IsQuestionQueued(uint64_t request, const MemberView& to) const {
+  if (request == 0 || IsQuestionLost(request, to, /*is_first_timeout=*/false)) return false;
+  return !flights_.All([&](uint32_t, const Flight& flight) {
+    if (flight.request != request || flight.to != to.id()) return true;
+    return (flight.tries <= kQuickTries || flight.is_distant()) &&
+           receipts_.MayRepeat(request, to.id());
   });
+}
+
+bool Spreader::IsQuestionLost(uint64_t request, const MemberView& to, bool is_first_timeout) const {
+  const Duration usual = SmoothedRtt(to);
+  const Duration last = receipts_.LastRoundTrip(request, to.id());
+  if (last > usual + kQueueMax) return false;
+  // Long timeouts send few questions before a response can show a queue.
+  if (usual > Mailer::kNearMax && mailer_.TimeoutTo(to.id()) >= usual) return true;
+  // At later timeouts, the member's last response is too old to rule out a queue.
+  return is_first_timeout && last != Duration();
 }
 
 void Spreader::AskSenderAboutTree(uint32_t number, const Flight& flight) {
@@ -126,10 +139,10 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   if (flight->request != 0) {
-    // At later timeouts, the member's last response is too old to rule out a queue.
-    const Duration unqueued = flight->tries == 2 ? SmoothedRtt(*to) + kQueueMax : Duration();
     // The try still counts, so that a slow member shrinks the window.
-    if (flight->tries > 1 && !receipts_.MayRepeat(flight->request, flight->to, unqueued)) return;
+    if (flight->tries > 1 && !IsQuestionLost(flight->request, *to, flight->tries == 2) &&
+        !receipts_.MayRepeat(flight->request, flight->to))
+      return;
     receipts_.OnAsked(flight->request, flight->to);
   }
   const Address& address = to->attributes().address;

@@ -109,7 +109,9 @@ class Spreader {
   // Begins a paced flight as soon as its member's window has room.
   void Enqueue(Flight flight, bool holds_sender);
   // Whether an earlier question for this receipt is probably still on its way.
-  bool IsQuestionQueued(uint64_t request, const HostId& to) const;
+  bool IsQuestionQueued(uint64_t request, const MemberView& to) const;
+  // Whether an unanswered question for this receipt counts as lost, because no queue explains it.
+  bool IsQuestionLost(uint64_t request, const MemberView& to, bool is_first_timeout) const;
   void AskSenderAboutTree(uint32_t number, const Flight& flight);
   // The fragments to send after this response.
   Window ChooseFragments(const Answer& answer, Flight* flight);

@@ -117,18 +117,18 @@ TEST_F(ReceiptsTest, RepeatsTheOldestQuestionsOnlyTwicePerRoundTrip) {
   EXPECT_TRUE(receipts_.MayRepeat(requests[1], IdOf(1)));
 }
 
-TEST_F(ReceiptsTest, RepeatsAnyQuestionIfTheLastResponseShowsNoQueue) {
+TEST_F(ReceiptsTest, KeepsTheLastRoundTripOfEachMember) {
   const std::vector<uint64_t> requests = AskForFive();
   const TimePoint asked_at = h_.turn.now;
   h_.Pass(kWait * 2);
   receipts_.OnAsked(requests[4], IdOf(1));
-  EXPECT_FALSE(receipts_.MayRepeat(requests[4], IdOf(1), /*unqueued=*/kWait));
+  EXPECT_EQ(receipts_.LastRoundTrip(requests[4], IdOf(1)), Duration());
   receipts_.OnAnswer(requests[0], IdOf(1), /*has_it=*/true, asked_at);
-  EXPECT_FALSE(receipts_.MayRepeat(requests[4], IdOf(1), /*unqueued=*/kWait));
+  EXPECT_EQ(receipts_.LastRoundTrip(requests[4], IdOf(1)), kWait * 2);
   receipts_.OnAnswer(requests[1], IdOf(1), /*has_it=*/true, asked_at + kWait);
-  EXPECT_TRUE(receipts_.MayRepeat(requests[4], IdOf(1), /*unqueued=*/kWait));
+  EXPECT_EQ(receipts_.LastRoundTrip(requests[4], IdOf(1)), kWait);
   EXPECT_FALSE(receipts_.MayRepeat(requests[4], IdOf(1)));
-  EXPECT_FALSE(receipts_.MayRepeat(requests[4], IdOf(2), /*unqueued=*/kWait));
+  EXPECT_EQ(receipts_.LastRoundTrip(requests[4], IdOf(2)), Duration());
 }
 
 TEST_F(ReceiptsTest, AnOverdueQuestionIsRepeatedAsSoonAsTheMemberResponds) {
