@@ -126,7 +126,9 @@ void Receipts::OnAsked(uint64_t id, const HostId& member) {
   const auto request = std::ranges::find(requests_, id, &Request::id);
   if (request == requests_.end()) return;
   const std::optional<size_t> index = request->IndexOf(member);
-  if (index && !request->states[*index].is_confirmed) request->states[*index].asked_at = turn_.now;
+  if (!index || request->states[*index].is_confirmed) return;
+  request->states[*index].asked_at = turn_.now;
+  request->states[*index].is_behind = false;
 }
 
 // A slow link keeps its packets in order, so no question from before this one is still queued.
@@ -138,6 +140,9 @@ void Receipts::OnAnswer(uint64_t id, const HostId& member, bool has_it, TimePoin
     if (!index || request.states[*index].is_confirmed) continue;
     State& state = request.states[*index];
     state.round_trip = turn_.now - asked_at;
+    if (request.id == id) state.is_behind = !has_it;
+    // The event may have been waiting for the one that has now arrived.
+    if (has_it && state.is_behind) request.ask_at = std::min(request.ask_at, turn_.now);
     if (has_it && request.id == id) {
       state.is_confirmed = true;
       state.asked_at = TimePoint::Never();

@@ -114,6 +114,7 @@ class Receipts {
  private:
   struct State {
     bool is_confirmed = false;
+    bool is_behind = false;  // the member could not confirm, and has not been asked since
     // When the last question was sent. Never: no question can still be in transit.
     TimePoint asked_at = TimePoint::Never();
     Duration round_trip;  // of the member's last response, for any request

@@ -140,6 +140,17 @@ TEST_F(ReceiptsTest, AnOverdueQuestionIsRepeatedAsSoonAsTheMemberResponds) {
   EXPECT_EQ(receipts_.ask_at(), h_.turn.now);
 }
 
+TEST_F(ReceiptsTest, AMemberThatWasBehindIsAskedAgainAtItsNextReceipt) {
+  const std::vector<uint64_t> requests = AskForFive();
+  receipts_.OnAnswer(requests[1], IdOf(1), /*has_it=*/false, h_.turn.now);
+  Confirm(requests[0], IdOf(2));
+  EXPECT_EQ(Asked(), std::vector<HostId>{});
+  Confirm(requests[0], IdOf(1));
+  EXPECT_EQ(Asked(), others_);
+  Confirm(requests[2], IdOf(1));
+  EXPECT_EQ(Asked(), std::vector<HostId>{});
+}
+
 TEST_F(ReceiptsTest, EventsThatAMemberStillLacksHoldBackNoQuestion) {
   const std::vector<uint64_t> requests = AskForFive();
   receipts_.OnAnswer(requests[2], IdOf(1), /*has_it=*/false, h_.turn.now);
