@@ -457,6 +457,15 @@ TEST_P(CongestionTest, ParallelReceiptsOnALongRouteFollowAnOutageWithoutDelay) {
   EXPECT_LE(SendWithReceipts(32, 20, 32, Duration()), 630);
 }
 
+// 1.0.0 needs 46 ms.
+TEST_P(CongestionTest, PullsRepairLossBeforeTheTimeout) {
+  Start(5, 0, Site::kUntagged, {});
+  cluster_.network().SetLoss(100'000);
+  int64_t millis = 0;
+  for (int round = 0; round < 8; ++round) millis += DeliverOften(100, 4'000);
+  EXPECT_LE(millis / 8, 50);
+}
+
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.
 TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   cluster_.network().SetLinkJitter(Duration::Millis(10));

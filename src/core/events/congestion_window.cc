@@ -244,6 +244,10 @@ void CongestionWindow::OnHaveAnswered(Duration round_trip) {
   latest_ = std::max(latest_, round_trip);
 }
 
+bool CongestionWindow::IsOvertaken(const Reservation& reservation) const {
+  return reservation.order < newest_answered_ && jitter_ <= kSteady;
+}
+
 // A fast link that has shown no queue may have no room for one, so a late response may be lost.
 Duration CongestionWindow::timeout() const {
   return std::min(is_fast() && IsStarting() ? latest_ * 9 / 8 : latest_ * 3 / 2, kTimeoutMax);

@@ -73,6 +73,8 @@ class CongestionWindow {
   // Those fragments got no response, and a later Have has shown how many of them arrived.
   void OnResponseMissed(const Reservation& reservation, size_t received);
   void OnHaveAnswered(Duration round_trip);
+  // Whether later fragments have had their response, on a link that keeps the order.
+  bool IsOvertaken(const Reservation& reservation) const;
   // How long a response may take with the current queue.
   Duration timeout() const;
 

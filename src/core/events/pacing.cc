@@ -124,6 +124,11 @@ void Pacing::Release(Flight* flight) {
   WindowOf(flight->first_to).RemoveEvent(&flight->reservation);
 }
 
+bool Pacing::IsOvertaken(const Flight& flight) const {
+  return flight.is_paced && flight.to == flight.first_to &&
+         windows_.Find(flight.to)->IsOvertaken(flight.reservation);
+}
+
 Duration Pacing::TimeoutOf(const Flight& flight) const {
   return windows_.Find(flight.first_to)->timeout();
 }

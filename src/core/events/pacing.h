@@ -46,6 +46,8 @@ class Pacing {
   void Reserve(const Window& fragments, size_t max, Flight* flight);
   // The flight was prepared or admitted, and has ended.
   void Release(Flight* flight);
+  // Whether the fragments of a paced flight are probably lost, because later ones have arrived.
+  bool IsOvertaken(const Flight& flight) const;
   // How long a response to a prepared flight may take with the current queue.
   Duration TimeoutOf(const Flight& flight) const;
 

@@ -112,7 +112,8 @@ bool Spreader::IsSending(const UserEventRef& event, const HostId& to) const {
   if (std::ranges::any_of(pacing_.backlog(), is_waiting)) return true;
   return !flights_.All([&](uint32_t, const Flight& flight) {
     return flight.event != event || flight.to != to || flight.request != 0 ||
-           (flight.tries > 1 && !flight.is_distant() && !flight.is_paced);
+           (flight.tries > 1 && !flight.is_distant() && !flight.is_paced) ||
+           pacing_.IsOvertaken(flight);
   });
 }
 

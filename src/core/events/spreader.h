@@ -80,7 +80,7 @@ class Spreader {
   // Gives the event to one member, if it lacks it. `request`: of the receipt that this is for.
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
   // Whether a flight is already bringing the event to this member. After a timeout it counts only
-  // if it is paced or distant, because any other is about to end.
+  // if it is paced or distant, because any other is about to end. An overtaken one does not count.
   bool IsSending(const UserEventRef& event, const HostId& to) const;
   // Whether this is an own event that the tree is still bringing to a responsive member of that
   // zone (0: of any other zone).

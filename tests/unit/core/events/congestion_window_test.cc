@@ -44,6 +44,15 @@ class CongestionWindowTest : public ::testing::Test {
     window_.RemoveEvent(&first);
     window_.RemoveEvent(&second);
   }
+  // Two events are sent, and only the second has its response, after this round trip. Returns the
+  // reservation of the first.
+  CongestionWindow::Reservation Overtake(int64_t millis) {
+    CongestionWindow::Reservation first;
+    window_.AddEvent();
+    window_.Reserve(4, /*is_last=*/false, &first);
+    RoundTrip(millis);
+    return first;
+  }
   // The round trip rises from 40 to 200 ms, and every fourth response is missed.
   Duration QuickestAfterSteadyDelay(size_t lost) {
     window_.SetProbedRoundTrip(Duration::Millis(40));
@@ -101,6 +110,14 @@ TEST_F(CongestionWindowTest, GrowsDespiteADelayIfResponsesArriveTogether) {
 TEST_F(CongestionWindowTest, DoesNotGrowIfTheLinkSpacesTheResponses) {
   TwoResponses(/*second_fragments=*/4, /*gap=*/Duration::Millis(4));
   EXPECT_LE(size(), 8u);
+}
+
+TEST_F(CongestionWindowTest, FragmentsCountAsOvertakenOnlyIfTheLinkKeepsTheOrder) {
+  const CongestionWindow::Reservation late = Overtake(40);
+  EXPECT_TRUE(window_.IsOvertaken(late));
+  EXPECT_FALSE(window_.IsOvertaken(reservation_));
+  window_.OnFragmentsAnswered(late, Duration::Millis(60), now_);
+  EXPECT_FALSE(window_.IsOvertaken(Overtake(40)));
 }
 
 TEST_F(CongestionWindowTest, ASingleFragmentNeedsNoTime) {
