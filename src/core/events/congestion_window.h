@@ -77,6 +77,9 @@ class CongestionWindow {
   bool IsOvertaken(const Reservation& reservation) const;
   // How long a response may take with the current queue.
   Duration timeout() const;
+  // The age at which these fragments are lost if they have been overtaken, and otherwise the age at
+  // which to check that again. Duration::Max(): only timeout() applies.
+  Duration EarlyTimeout(const Reservation& reservation, Duration age) const;
 
  private:
   // The outcome of about one window of fragments.

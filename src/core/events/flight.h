@@ -49,6 +49,7 @@ struct Flight {
   bool is_direct() const { return range.is_direct(); }
   bool is_bulk() const { return !first_to.is_zero(); }
   bool is_distant() const { return load == 0; }  // see BURSTS.md
+  bool has_just_sent_data() const { return data_try == earlier_tries + tries; }
 
   // The flight's number as it travels: it also says which try is answered.
   uint32_t Stamp(uint32_t number) const {

@@ -133,6 +133,12 @@ Duration Pacing::TimeoutOf(const Flight& flight) const {
   return windows_.Find(flight.first_to)->timeout();
 }
 
+Duration Pacing::EarlyTimeoutOf(const Flight& flight) const {
+  if (!flight.is_paced || flight.to != flight.first_to || !flight.has_just_sent_data())
+    return Duration::Max();
+  return windows_.Find(flight.to)->EarlyTimeout(flight.reservation, turn_.now - flight.sent);
+}
+
 bool Pacing::IsCongested(const HostId& member, Duration round_trip) {
   return WindowOf(member).IsCongested(round_trip);
 }

@@ -50,6 +50,8 @@ class Pacing {
   bool IsOvertaken(const Flight& flight) const;
   // How long a response to a prepared flight may take with the current queue.
   Duration TimeoutOf(const Flight& flight) const;
+  // See CongestionWindow::EarlyTimeout. It applies only while a flight waits for its fragments.
+  Duration EarlyTimeoutOf(const Flight& flight) const;
 
   // ---- Links ----
   bool IsFast(const HostId& member) { return WindowOf(member).is_fast(); }

@@ -136,7 +136,11 @@ void Spreader::Begin(Flight flight) {
 void Spreader::Send(uint32_t number, Flight* flight) {
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
+  Transmit(number, flight);
+  timeouts_.Set(number, DeadlineOf(*flight));
+}
+
+void Spreader::Transmit(uint32_t number, Flight* flight) {
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   if (flight->request != 0) {
@@ -249,8 +253,8 @@ void Spreader::SendMissing(const Source& source, const Answer& answer, Flight* f
   if (flight->is_paced) pacing_.Reserve(fragments, max, flight);
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + TimeoutOf(*flight));
   SendFragments(source.from, number, fragments, flight);
+  timeouts_.Set(number, DeadlineOf(*flight));
 }
 
 bool Spreader::AvoidQueue(uint32_t number, const HostId& member, Duration round_trip) {
@@ -364,7 +368,7 @@ void Spreader::MarkSilent(const HostId& member) {
 void Spreader::OnSilence(uint32_t number) {
   Flight& flight = *flights_.Find(number);
   // A response that arrived meanwhile can have shown a longer queue.
-  if (const TimePoint until = flight.sent + TimeoutOf(flight); flight.is_paced && turn_.now < until)
+  if (const TimePoint until = DeadlineOf(flight); flight.is_paced && turn_.now < until)
     return timeouts_.Set(number, until);
   if (flight.event->is_large()) flight.burst = flight.half_burst();
   if (flight.is_distant()) {
@@ -390,6 +394,10 @@ void Spreader::OnSilence(uint32_t number) {
   if (until <= turn_.now) return GiveUp(number);
   load_ -= std::exchange(flight.load, 0);
   timeouts_.Set(number, until);
+}
+
+TimePoint Spreader::DeadlineOf(const Flight& flight) const {
+  return flight.sent + std::min(TimeoutOf(flight), pacing_.EarlyTimeoutOf(flight));
 }
 
 Duration Spreader::TimeoutOf(const Flight& flight) const {

@@ -135,8 +135,13 @@ class Spreader {
   void Begin(Flight flight);
   // Begins waiting flights while the member's window has room.
   void SendBacklog(const HostId& member);
+  // Begins the next try.
   void Send(uint32_t number, Flight* flight);
+  // Sends the message of the current try, unless the member cannot use it.
+  void Transmit(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
+  // When OnSilence must look at the flight.
+  TimePoint DeadlineOf(const Flight& flight) const;
   Duration TimeoutOf(const Flight& flight) const;
   // Whether this is the last try of a flight in a burst, and its far zone has not responded to any.
   bool MayBeQueued(const Flight& flight) const;

@@ -120,6 +120,15 @@ TEST_F(CongestionWindowTest, FragmentsCountAsOvertakenOnlyIfTheLinkKeepsTheOrder
   EXPECT_FALSE(window_.IsOvertaken(Overtake(40)));
 }
 
+TEST_F(CongestionWindowTest, OvertakenFragmentsTimeOutEarlyBehindAQueue) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  RoundTrip(40);
+  EXPECT_EQ(window_.EarlyTimeout(Overtake(40), Duration()), Duration::Max());
+  EXPECT_EQ(window_.EarlyTimeout(Overtake(120), Duration()), Duration::Millis(130));
+  EXPECT_EQ(window_.timeout(), Duration::Millis(180));
+  EXPECT_EQ(window_.EarlyTimeout(reservation_, Duration::Millis(140)), Duration::Millis(170));
+}
+
 TEST_F(CongestionWindowTest, ASingleFragmentNeedsNoTime) {
   TwoResponses(/*second_fragments=*/1, /*gap=*/Duration::Micros(100));
   EXPECT_LE(size(), 8u);
