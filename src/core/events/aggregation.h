@@ -27,8 +27,8 @@ class Aggregation {
   size_t largest() const { return largest_; }
 
  private:
-  // A fragment takes this long at 20 Mbit/s. A sender's share of a slower link can come in bursts.
-  static constexpr Duration kPaceMax = Duration::Micros(350);
+  // A fragment takes this long at 40 Mbit/s. A sender's share of a slower link can come in bursts.
+  static constexpr Duration kPaceMax = Duration::Micros(175);
 
   size_t current_ = 0;
   size_t largest_ = 0;

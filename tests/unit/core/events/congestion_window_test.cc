@@ -129,6 +129,12 @@ TEST_F(CongestionWindowTest, OvertakenFragmentsTimeOutEarlyBehindAQueue) {
   EXPECT_EQ(window_.EarlyTimeout(reservation_, Duration::Millis(140)), Duration::Millis(170));
 }
 
+// Three fragments take 1.2 ms at 20 Mbit/s, and the spacing varies a little.
+TEST_F(CongestionWindowTest, ALinkOf20MbitDoesNotCountAsJitter) {
+  TwoResponses(/*second_fragments=*/4, /*gap=*/Duration::Micros(1'000));
+  EXPECT_LE(size(), 8u);
+}
+
 TEST_F(CongestionWindowTest, ASingleFragmentNeedsNoTime) {
   TwoResponses(/*second_fragments=*/1, /*gap=*/Duration::Micros(100));
   EXPECT_LE(size(), 8u);
