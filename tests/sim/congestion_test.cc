@@ -466,6 +466,12 @@ TEST_P(CongestionTest, PullsRepairLossBeforeTheTimeout) {
   EXPECT_LE(millis / 8, 50);
 }
 
+// One copy needs 0.2 s, and the queue holds half of it. 1.0.0 needs 0.35 s.
+TEST_P(CongestionTest, TheWindowsOfAZoneShareItsLink) {
+  Start(12, 6, Site::kZone, {2'500'000, 250'000});
+  EXPECT_LE(DeliverOften(100, 4'000), 350);
+}
+
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.
 TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   cluster_.network().SetLinkJitter(Duration::Millis(10));

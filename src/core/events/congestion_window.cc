@@ -20,6 +20,9 @@ constexpr Duration kAlmostLongQueue = Duration::Millis(150);
 // Growth per round trip, and the same if the probes have not seen the route's delay.
 constexpr int64_t kGrowthMax = 8;
 constexpr int64_t kUnprobedGrowthMax = 4;
+// The first bursts to the members of a zone pass its link one after another, so each of them
+// measures the whole rate. Until a queue shows, a window assumes that so many share the link.
+constexpr int64_t kSharers = 4;
 // The average of the probes includes the usual jitter. Beyond this, it includes an earlier queue.
 constexpr Duration kProbedExcessMax = Duration::Millis(100);
 // Without a probe, a longer round trip may include the queue that other senders have built.
@@ -173,7 +176,7 @@ void CongestionWindow::AdaptExtraEvents(const Reservation& answered) {
 }
 
 void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Duration round_trip,
-                                           TimePoint now) {
+                                           TimePoint now, bool is_shared) {
   MeasureJitter(reservation, round_trip);
   aggregation_.OnResponse(reservation.fragments, PaceOf(reservation, round_trip), now);
   // The route can have become longer than the probes say.
@@ -197,8 +200,8 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
     return sent * (spread + target).micros() / (spread + queue).micros();
   };
   const Duration long_queue = events_ > 1 ? kLongQueue : kLongQueueOfOne;
-  const int64_t by_queue =
-      std::min(std::max<int64_t>(size_for(base + kShortQueue), kModestSize), size_for(long_queue));
+  const int64_t part = size_for(base + kShortQueue) / (is_shared && IsStarting() ? kSharers : 1);
+  const int64_t by_queue = std::min(std::max<int64_t>(part, kModestSize), size_for(long_queue));
   const int64_t by_aggregation = std::min(
       static_cast<int64_t>(aggregation_.largest()) * kAggregates, size_for(kAggregatedDelayMax));
   const int64_t size = std::min(std::max(by_queue, by_aggregation), sent * growth_max);

@@ -69,7 +69,9 @@ class CongestionWindow {
   bool IsCongested(Duration round_trip) const;
   bool IsMuchFasterThan(const CongestionWindow& other) const;
 
-  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip, TimePoint now);
+  // `is_shared`: the windows of other members are filling the same link.
+  void OnFragmentsAnswered(const Reservation& reservation, Duration round_trip, TimePoint now,
+                           bool is_shared = false);
   // Those fragments got no response, and a later Have has shown how many of them arrived.
   void OnResponseMissed(const Reservation& reservation, size_t received);
   void OnHaveAnswered(Duration round_trip);

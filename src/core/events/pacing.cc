@@ -75,11 +75,12 @@ void Pacing::Prepare(Flight* flight, bool is_silent) {
   Reserve(Window(), is_silent ? 0 : burst, flight);
 }
 
-void Pacing::OnAnswer(const Flight& flight, const Answer& answer) {
+void Pacing::OnAnswer(const Flight& flight, const Answer& answer, bool is_wide) {
   CongestionWindow& window = WindowOf(flight.first_to);
   const uint32_t answered = flight.TryOf(answer);
   if (answered <= flight.tries && flight.earlier_tries + answered == flight.data_try) {
-    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent, turn_.now);
+    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent, turn_.now,
+                               /*is_shared=*/is_wide && mailer_.IsFar(flight.first_to));
   } else if (answered == 1 || answered == flight.tries) {
     window.OnHaveAnswered(flight.RoundTripOf(answered, turn_.now));
   }

@@ -38,8 +38,9 @@ class Pacing {
   bool holds_sender_on_long_route() const { return holds_sender() && has_unsent_long_route_; }
 
   // ---- While it lasts ----
-  // Adapts the window of `flight.first_to` to that member's response.
-  void OnAnswer(const Flight& flight, const Answer& answer);
+  // Adapts the window of `flight.first_to` to that member's response. `is_wide`: the flight's range
+  // has several members.
+  void OnAnswer(const Flight& flight, const Answer& answer, bool is_wide);
   // Notes what the member has. Returns the most fragments that may follow.
   size_t NoteProgress(const HostId& from, const Answer& answer, Flight* flight);
   // Sets the flight's burst to at most `max`, and reserves room for it in its member's window.

@@ -184,7 +184,8 @@ UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
   if (is_latest) flight->quickest = std::min(flight->quickest, round_trip);
   if ((is_latest || answered == 1) && !flight->is_distant())
     mailer_.AddRoundTripTo(source.sender, round_trip);
-  if (flight->is_paced && source.sender == flight->first_to) pacing_.OnAnswer(*flight, answer);
+  if (flight->is_paced && source.sender == flight->first_to)
+    pacing_.OnAnswer(*flight, answer, roster_.IsWide(flight->range));
   const HostId first_to = flight->first_to;
   UserEventRef received = answer.has_it ? flight->event : nullptr;
   if (flight->request != 0)
