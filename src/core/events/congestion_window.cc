@@ -256,9 +256,10 @@ Duration CongestionWindow::timeout() const {
   return std::min(is_fast() && IsStarting() ? latest_ * 9 / 8 : latest_ * 3 / 2, kTimeoutMax);
 }
 
-// A queue makes the timeout long, and it stays long after the queue has overflowed and drained.
+// A queue makes the timeout long, and it stays long after the queue has overflowed and drained. A
+// small window may have had too few responses to show reordering.
 Duration CongestionWindow::EarlyTimeout(const Reservation& reservation, Duration age) const {
-  if (IsStarting() || jitter_ > kSteady) return Duration::Max();
+  if (IsStarting() || !is_fast() || jitter_ > kSteady) return Duration::Max();
   if (IsOvertaken(reservation)) return of_newest_answered_ + kSteady;
   return age + std::max(latest_ / 4, kSteady);
 }

@@ -135,6 +135,14 @@ TEST_F(CongestionWindowTest, ALinkOf20MbitDoesNotCountAsJitter) {
   EXPECT_LE(size(), 8u);
 }
 
+TEST_F(CongestionWindowTest, ASmallWindowHasNoEarlyTimeout) {
+  window_.SetProbedRoundTrip(Duration::Millis(40));
+  for (int i = 0; i < 5; ++i) RoundTripAtRate(30'000);
+  const CongestionWindow::Reservation late = Overtake(300);
+  ASSERT_TRUE(window_.IsOvertaken(late));
+  EXPECT_EQ(window_.EarlyTimeout(late, Duration()), Duration::Max());
+}
+
 TEST_F(CongestionWindowTest, ASingleFragmentNeedsNoTime) {
   TwoResponses(/*second_fragments=*/1, /*gap=*/Duration::Micros(100));
   EXPECT_LE(size(), 8u);
