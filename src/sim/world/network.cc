@@ -273,8 +273,10 @@ bool Network::PassLines(TimePoint now, int from, int to, size_t bytes, Duration*
 void Network::AddJitter(TimePoint now, int from, int to, Duration* delay) {
   if (link_jitter_ == Duration() || At(from).zone == At(to).zone) return;
   const Duration jitter = Duration::Micros(latency_rng_.Between(0, link_jitter_.micros()));
+  *delay += jitter;
+  if (link_order_ == Order::kAny) return;
   TimePoint& arrival = links_[{At(from).zone, At(to).zone}].last_arrival;
-  arrival = std::max(arrival + Duration::Micros(1), now + *delay + jitter);
+  arrival = std::max(arrival + Duration::Micros(1), now + *delay);
   *delay = arrival - now;
 }
 

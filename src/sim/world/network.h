@@ -127,8 +127,12 @@ class Network {
   void SetZone(int host, int zone) { hosts_.at(static_cast<size_t>(host)).zone = zone; }
   // Any two zones have a link of their own. It has this delay and this rate each way.
   void SetLinks(Duration delay, const LinkRate& rate = {});
-  // Those links delay each packet by up to `max` more, but keep the order, as a radio link does.
-  void SetLinkJitter(Duration max) { link_jitter_ = max; }
+  // Those links delay each packet by up to `max` more. A radio link keeps the order meanwhile.
+  enum class Order { kKept, kAny };
+  void SetLinkJitter(Duration max, Order order = Order::kKept) {
+    link_jitter_ = max;
+    link_order_ = order;
+  }
 
   // ---- Queries ----
   bool Blocked(int from, int to, Transports transport) const;
@@ -216,6 +220,7 @@ class Network {
   bool has_slow_lines_ = false;   // some host has had a delay or a rate
   Duration link_delay_;
   Duration link_jitter_;
+  Order link_order_ = Order::kKept;
   LinkRate link_rate_;
   std::map<std::pair<int, int>, Line> links_;  // by the zones of sender and receiver
   std::vector<CutSet> cuts_;
