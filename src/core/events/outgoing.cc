@@ -123,12 +123,10 @@ std::optional<size_t> Receipts::Request::IndexOf(const HostId& member) const {
 }
 
 void Receipts::OnAsked(uint64_t id, const HostId& member) {
-  const auto request = std::ranges::find(requests_, id, &Request::id);
-  if (request == requests_.end()) return;
-  const std::optional<size_t> index = request->IndexOf(member);
-  if (!index || request->states[*index].is_confirmed) return;
-  request->states[*index].asked_at = turn_.now;
-  request->states[*index].is_behind = false;
+  State* const state = StateOf(id, member);
+  if (state == nullptr || state->is_confirmed) return;
+  state->asked_at = turn_.now;
+  state->is_behind = false;
 }
 
 // A slow link keeps its packets in order, so no question from before this one is still queued.
@@ -176,10 +174,8 @@ bool Receipts::MayRepeat(uint64_t id, const HostId& member) const {
 }
 
 Duration Receipts::LastRoundTrip(uint64_t id, const HostId& member) const {
-  const auto request = std::ranges::find(requests_, id, &Request::id);
-  if (request == requests_.end()) return Duration();
-  const std::optional<size_t> index = request->IndexOf(member);
-  return index ? request->states[*index].round_trip : Duration();
+  const State* const state = StateOf(id, member);
+  return state == nullptr ? Duration() : state->round_trip;
 }
 
 void Receipts::End(size_t index) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -134,6 +135,12 @@ class Receipts {
     TimePoint ask_at = TimePoint::Never();
     TimePoint until;
   };
+  // The member's state in this request, with the constness of this object. Null: there is none.
+  auto* StateOf(this auto& self, uint64_t id, const HostId& member) {
+    const auto request = std::ranges::find(self.requests_, id, &Request::id);
+    const auto index = request == self.requests_.end() ? std::nullopt : request->IndexOf(member);
+    return index ? &request->states[*index] : nullptr;
+  }
   void End(size_t index);
 
   GuestTools tools_;
