@@ -369,6 +369,20 @@ TEST_P(CongestionTest, HeavyJitterIsNotMistakenForCongestion) {
   EXPECT_LE(DeliverOften(30, 60'000), 1'850);
 }
 
+// 1.0.0 needs 1.6 s.
+TEST_P(CongestionTest, ResponsesThatArriveTogetherDoNotOverflowAShortQueue) {
+  cluster_.network().SetLinkJitter(Duration::Millis(50));
+  Start(2, 1, Site::kUntagged, {1'250'000, 30'000});
+  EXPECT_LE(DeliverOften(20, 30'000), 1'600);
+}
+
+// 1.0.0 needs 450 ms.
+TEST_P(CongestionTest, ReorderingDoesNotHideTheQueueOfAZone) {
+  cluster_.network().SetLinkJitter(Duration::Millis(25), Network::Order::kAny);
+  Start(6, 3, Site::kZone, {2'500'000, 250'000});
+  EXPECT_LE(DeliverOften(100, 4'000), 450);
+}
+
 // The link needs 2.8 s for the burst.
 TEST_P(CongestionTest, JitterDoesNotHideASlowLink) {
   cluster_.network().SetLinkJitter(Duration::Millis(50));

@@ -97,6 +97,10 @@ void CongestionWindow::Reserve(size_t fragments, bool is_last, Reservation* rese
   if (reservation->is_ending()) ++ending_events_;
 }
 
+bool CongestionWindow::is_long_route() const {
+  return quickest() > kShortRoute && quickest() != Duration::Max();
+}
+
 // A queue on a slow link suggests that other members are sending to the same one. If one of them
 // has the same pulled event in transit, the requester stops this supplier after its first fragment.
 size_t CongestionWindow::BurstAfterHave(Duration round_trip, bool has_begun) const {
@@ -192,10 +196,11 @@ void CongestionWindow::OnFragmentsAnswered(const Reservation& reservation, Durat
   // The short last fragment of an event can fit into a queue that has dropped the others.
   if (!reservation.is_last) longest_burst_ = std::max(longest_burst_, reservation.fragments);
 
-  // At the start, all fragments leave at once, so the queue alone shows the rate of the link. Later
-  // they are spread over the whole round trip.
+  // At the start, the fragments leave as fast as their pace allows, so the queue shows the rate of
+  // the link. Later they are spread over the whole round trip.
   const auto sent = static_cast<int64_t>(reservation.in_transit);
-  const Duration spread = IsStarting() ? Duration() : base;
+  const auto earlier = sent - static_cast<int64_t>(reservation.fragments);
+  const Duration spread = IsStarting() ? std::min(reservation.pace * earlier, base) : base;
   const auto size_for = [&](Duration target) {
     return sent * (spread + target).micros() / (spread + queue).micros();
   };
@@ -267,18 +272,30 @@ Duration CongestionWindow::EarlyTimeout(const Reservation& reservation, Duration
 CongestionWindow& CongestionWindows::Use(const HostId& member, TimePoint now) {
   if (now - swept_ >= kKeptFor) {
     swept_ = now;
-    entries_.EraseIf([now](const HostId&, const Entry& entry) {
-      return entry.window.events() == 0 && now - entry.used >= kKeptFor;
+    windows_.EraseIf([now](const HostId&, const auto& entry) {
+      return entry.value.events() == 0 && now - entry.used >= kKeptFor;
     });
+    rates_.EraseIf([now](uint64_t, const auto& entry) { return now - entry.used >= kKeptFor; });
   }
-  Entry& entry = entries_[member];
+  auto& entry = windows_[member];
   entry.used = now;
-  return entry.window;
+  return entry.value;
 }
 
 const CongestionWindow* CongestionWindows::Find(const HostId& member) const {
-  const Entry* const entry = entries_.Find(member);
-  return entry == nullptr ? nullptr : &entry->window;
+  const auto* const entry = windows_.Find(member);
+  return entry == nullptr ? nullptr : &entry->value;
+}
+
+SendRate& CongestionWindows::UseRate(uint64_t link, TimePoint now) {
+  auto& entry = rates_[link];
+  entry.used = now;
+  return entry.value;
+}
+
+const SendRate* CongestionWindows::FindRate(uint64_t link) const {
+  const auto* const entry = rates_.Find(link);
+  return entry == nullptr ? nullptr : &entry->value;
 }
 
 }  // namespace muster::core::events

@@ -11,6 +11,7 @@
 #include "src/core/events/aggregation.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/route_trial.h"
+#include "src/core/events/send_rate.h"
 
 namespace muster::core::events {
 
@@ -30,10 +31,11 @@ class CongestionWindow {
   // The fragments that one event has in transit.
   struct Reservation {
     size_t fragments = 0;
-    size_t in_transit = 0;     // of all events, when these fragments were sent
-    uint64_t order = 0;        // among all reservations
-    bool is_last = false;      // of their event, on a long route
-    bool is_repeated = false;  // the last ones have been sent before
+    size_t in_transit = 0;       // of all events, when these fragments were sent
+    uint64_t order = 0;          // among all reservations
+    bool is_last = false;        // of their event, on a long route
+    bool is_repeated = false;    // the last ones have been sent before
+    Duration pace = Duration();  // per fragment, from the SendRate
 
     bool is_ending() const { return is_last && !is_repeated; }
   };
@@ -53,6 +55,8 @@ class CongestionWindow {
   size_t share() const;
   // `is_last`: the member lacks no other fragments of the event.
   void Reserve(size_t fragments, bool is_last, Reservation* reservation);
+  // Its fragments have waited, so they are sent after those of all other reservations.
+  void MoveToEnd(Reservation* reservation) { reservation->order = ++reservations_; }
 
   // Whether responses have shown that the link is not slow.
   bool is_fast() const { return size_ >= kModestSize; }
@@ -62,6 +66,10 @@ class CongestionWindow {
   }
   // The shortest round trip of any kind. Duration::Max(): there was none.
   Duration quickest() const { return is_route_proved_ ? quickest_ : std::min(probed_, quickest_); }
+  // Whether the round trip is known, and so long that a window holds more than a queue may.
+  bool is_long_route() const;
+  // The round trip without a queue.
+  Duration BaseRoundTrip() const;
   // The fragments that an event may start with, after its Have took this round trip. `has_begun`:
   // the member already has some of them.
   size_t BurstAfterHave(Duration round_trip, bool has_begun) const;
@@ -100,8 +108,6 @@ class CongestionWindow {
   Duration UsualJitter() const;
   // Whether no response has shown a queue beyond that jitter.
   bool IsStarting() const;
-  // The round trip without a queue.
-  Duration BaseRoundTrip() const;
   // Whether this round trip repeats the shortest one, so that its delay is probably no queue.
   bool IsSteady(Duration round_trip) const;
   void CountLoss(const Reservation& reservation, size_t lost);
@@ -133,22 +139,27 @@ class CongestionWindow {
   Duration of_newest_answered_;
 };
 
-// The windows of the members that have recently been sent a long event.
+// The windows of the members that have recently been sent a long event, and the rates of their
+// links.
 class CongestionWindows {
  public:
-  // A window without events is discarded after once or twice this time.
+  // A rate, or a window without events, is discarded if unused for once or twice this time.
   static constexpr Duration kKeptFor = Duration::Seconds(1);
 
   // The reference is valid until the next call.
   CongestionWindow& Use(const HostId& member, TimePoint now);
   const CongestionWindow* Find(const HostId& member) const;
+  SendRate& UseRate(uint64_t link, TimePoint now);
+  const SendRate* FindRate(uint64_t link) const;
 
  private:
+  template <typename Value>
   struct Entry {
-    CongestionWindow window;
+    Value value;
     TimePoint used;
   };
-  LookupMap<HostId, Entry> entries_;
+  LookupMap<HostId, Entry<CongestionWindow>> windows_;
+  LookupMap<uint64_t, Entry<SendRate>> rates_;
   TimePoint swept_;
 };
 

@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
+#include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/core/events/congestion_window.h"
 #include "src/core/events/messages.h"
+#include "src/core/events/send_rate.h"
 
 namespace muster::core::events {
 
@@ -17,6 +20,12 @@ namespace muster::core::events {
 struct Flight {
   static constexpr uint8_t kTriesMax = 8;
   static constexpr uint8_t kFirstBurst = CongestionWindow::kFirstBurst;
+
+  // Fragments that wait for the SendRate of their link.
+  struct Deferred {
+    Address to;
+    Window fragments;
+  };
 
   UserEventRef event = nullptr;
   Range range = Range();
@@ -38,8 +47,9 @@ struct Flight {
   TimePoint sent = TimePoint();         // the last one
   Duration quickest = Duration::Max();  // round trip
   CongestionWindow::Reservation reservation = {};
-  uint32_t data_try = 0;  // the last message with fragments, counted with `earlier_tries`
-  TimePoint data_sent = TimePoint();
+  uint32_t data_try = 0;      // the last message with fragments, counted with `earlier_tries`
+  SendRate::Burst data = {};  // of that message, if the flight is paced
+  std::optional<Deferred> deferred = std::nullopt;
 
   // The fragments to start with on a link that has room for them.
   uint8_t usual_burst() const {

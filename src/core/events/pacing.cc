@@ -79,8 +79,9 @@ void Pacing::OnAnswer(const Flight& flight, const Answer& answer, bool is_wide) 
   CongestionWindow& window = WindowOf(flight.first_to);
   const uint32_t answered = flight.TryOf(answer);
   if (answered <= flight.tries && flight.earlier_tries + answered == flight.data_try) {
-    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data_sent, turn_.now,
+    window.OnFragmentsAnswered(flight.reservation, turn_.now - flight.data.sent, turn_.now,
                                /*is_shared=*/is_wide && mailer_.IsFar(flight.first_to));
+    if (window.is_long_route()) RateOf(flight.first_to).OnResponse(flight.data, turn_.now);
   } else if (answered == 1 || answered == flight.tries) {
     window.OnHaveAnswered(flight.RoundTripOf(answered, turn_.now));
   }
@@ -98,6 +99,7 @@ size_t Pacing::NoteProgress(const HostId& from, const Answer& answer, Flight* fl
         window.BurstAfterHave(flight->RoundTripOf(answered, turn_.now), answer.fragments.next > 0);
   } else if (flight->HasMissedResponse(answered) && from == flight->first_to) {
     window.OnResponseMissed(flight->reservation, received - before);
+    if (window.is_long_route()) RateOf(from).OnResponseMissed(flight->data, received - before);
   }
   if (!flight->has_spoken) flight->ResetTries(turn_.now);
   return max;
@@ -121,12 +123,29 @@ void Pacing::Reserve(const Window& fragments, size_t max, Flight* flight) {
   window.Reserve(std::min<size_t>(lacking, flight->burst), is_last, &flight->reservation);
 }
 
+TimePoint Pacing::SendTimeOf(const Flight& flight) const {
+  if (!windows_.Find(flight.first_to)->is_long_route()) return turn_.now;
+  const SendRate* const rate = windows_.FindRate(LinkTo(flight.first_to));
+  return rate == nullptr ? turn_.now : rate->next();
+}
+
+void Pacing::OnSend(Flight* flight) {
+  CongestionWindow& window = WindowOf(flight->first_to);
+  CongestionWindow::Reservation& reservation = flight->reservation;
+  if (flight->deferred) window.MoveToEnd(&reservation);
+  flight->data = {reservation.fragments, turn_.now};
+  if (!window.is_long_route()) return;
+  SendRate& rate = RateOf(flight->first_to);
+  reservation.pace = rate.Pace(window.BaseRoundTrip());
+  flight->data = rate.OnSend(reservation.fragments, window.BaseRoundTrip(), turn_.now);
+}
+
 void Pacing::Release(Flight* flight) {
   WindowOf(flight->first_to).RemoveEvent(&flight->reservation);
 }
 
 bool Pacing::IsOvertaken(const Flight& flight) const {
-  return flight.is_paced && flight.to == flight.first_to &&
+  return flight.is_paced && !flight.deferred && flight.to == flight.first_to &&
          windows_.Find(flight.to)->IsOvertaken(flight.reservation);
 }
 
@@ -161,6 +180,10 @@ CongestionWindow& Pacing::WindowOf(const HostId& member) {
   if (to != nullptr && window.events() == 0)
     window.SetProbedRoundTrip(ProbedRoundTrip(*to), RttDeviation(*to));
   return window;
+}
+
+uint64_t Pacing::LinkTo(const HostId& member) const {
+  return mailer_.IsFar(member) ? ZoneKey(*view_.Find(member)) : member.hi;
 }
 
 bool Pacing::IsFull(const HostId& member) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <list>
 
 #include "src/base/ids.h"
@@ -11,13 +12,14 @@
 #include "src/core/events/flight.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/messages.h"
+#include "src/core/events/send_rate.h"
 #include "src/core/members/view.h"
 
 namespace muster::core::events {
 
-// Decides when the flight of a long event may begin, and how many fragments it may send. It keeps
-// the congestion window of each member, and the *backlog* of flights that wait for room in one.
-// It sends nothing. BURSTS.md has the rules.
+// Decides when the flight of a long event may begin, and when it may send how many fragments. It
+// keeps the congestion window of each member, the send rate of each link, and the *backlog* of
+// flights that wait for room in a window. It sends nothing. BURSTS.md has the rules.
 class Pacing {
  public:
   Pacing(const Turn& turn, const View& view, Mailer* mailer)
@@ -45,6 +47,9 @@ class Pacing {
   size_t NoteProgress(const HostId& from, const Answer& answer, Flight* flight);
   // Sets the flight's burst to at most `max`, and reserves room for it in its member's window.
   void Reserve(const Window& fragments, size_t max, Flight* flight);
+  // When the reserved fragments may be sent.
+  TimePoint SendTimeOf(const Flight& flight) const;
+  void OnSend(Flight* flight);
   // The flight was prepared or admitted, and has ended.
   void Release(Flight* flight);
   // Whether the fragments of a paced flight are probably lost, because later ones have arrived.
@@ -68,6 +73,9 @@ class Pacing {
 
  private:
   CongestionWindow& WindowOf(const HostId& member);
+  // The members of a far zone share one link.
+  uint64_t LinkTo(const HostId& member) const;
+  SendRate& RateOf(const HostId& member) { return windows_.UseRate(LinkTo(member), turn_.now); }
   bool IsFull(const HostId& member) const;
 
   const Turn& turn_;

@@ -163,10 +163,25 @@ void Spreader::Transmit(uint32_t number, Flight* flight) {
 void Spreader::SendFragments(const Address& to, uint32_t number, const Window& fragments,
                              Flight* flight) {
   flight->data_try = flight->earlier_tries + flight->tries;
-  flight->data_sent = turn_.now;
+  if (flight->is_paced) {
+    if (turn_.now < pacing_.SendTimeOf(*flight)) {
+      flight->deferred = {to, fragments};
+      return;
+    }
+    pacing_.OnSend(flight);
+    flight->deferred.reset();
+  }
   if (flight->request != 0) receipts_.OnAsked(flight->request, flight->to);
   mailer_.SendEvent(to, flight->event, {.flight = flight->Stamp(number), .range = flight->range},
                     fragments, flight->burst);
+}
+
+void Spreader::SendDeferred(uint32_t number, Flight* flight) {
+  flight->sent = turn_.now;
+  if (flight->tries == 1) flight->began = turn_.now;
+  const Flight::Deferred deferred = *flight->deferred;
+  SendFragments(deferred.to, number, deferred.fragments, flight);
+  timeouts_.Set(number, DeadlineOf(*flight));
 }
 
 UserEventRef Spreader::OnAnswer(const Source& source, const Answer& answer) {
@@ -398,6 +413,7 @@ void Spreader::OnSilence(uint32_t number) {
 }
 
 TimePoint Spreader::DeadlineOf(const Flight& flight) const {
+  if (flight.deferred) return pacing_.SendTimeOf(flight);
   return flight.sent + std::min(TimeoutOf(flight), pacing_.EarlyTimeoutOf(flight));
 }
 
@@ -437,7 +453,10 @@ Duration Spreader::DistantTimeout(const Flight& flight) const {
 
 void Spreader::Run() {
   uint32_t number = 0;
-  while (timeouts_.PopDue(turn_.now, &number)) OnSilence(number);
+  while (timeouts_.PopDue(turn_.now, &number)) {
+    Flight& flight = *flights_.Find(number);
+    flight.deferred ? SendDeferred(number, &flight) : OnSilence(number);
+  }
 }
 
 void Spreader::Check() const {

@@ -116,7 +116,9 @@ class Spreader {
   // The fragments to send after this response.
   Window ChooseFragments(const Answer& answer, Flight* flight);
   void SendMissing(const Source& source, const Answer& answer, Flight* flight);
+  // Defers those of a paced flight until the send rate allows them.
   void SendFragments(const Address& to, uint32_t number, const Window& fragments, Flight* flight);
+  void SendDeferred(uint32_t number, Flight* flight);
   // Ends a paced flight whose member has responded late, if the event can take a better way: a
   // faster relay, or a later pull. Returns whether it did.
   bool AvoidQueue(uint32_t number, const HostId& member, Duration round_trip);
@@ -140,7 +142,7 @@ class Spreader {
   // Sends the message of the current try, unless the member cannot use it.
   void Transmit(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
-  // When OnSilence must look at the flight.
+  // When Run must look at the flight.
   TimePoint DeadlineOf(const Flight& flight) const;
   Duration TimeoutOf(const Flight& flight) const;
   // Whether this is the last try of a flight in a burst, and its far zone has not responded to any.

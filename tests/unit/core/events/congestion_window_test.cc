@@ -392,5 +392,15 @@ TEST(CongestionWindowsTest, DiscardsOnlyIdleWindows) {
   EXPECT_NE(windows.Find(busy), nullptr);
 }
 
+TEST(CongestionWindowsTest, DiscardsOnlyUnusedRates) {
+  const TimePoint start = TimePoint() + Duration::Seconds(10);
+  CongestionWindows windows;
+  windows.UseRate(1, start);
+  windows.UseRate(2, start + Duration::Millis(1'500));
+  windows.Use({3, 0}, start + Duration::Seconds(2));
+  EXPECT_EQ(windows.FindRate(1), nullptr);
+  EXPECT_NE(windows.FindRate(2), nullptr);
+}
+
 }  // namespace
 }  // namespace muster::core::events
