@@ -486,6 +486,12 @@ TEST_P(CongestionTest, TheWindowsOfAZoneShareItsLink) {
   EXPECT_LE(DeliverOften(100, 4'000), 350);
 }
 
+// 1.0.0 needs 1,170 ms. A flight that moves to another relay starts again.
+TEST_P(CongestionTest, TheQueueOfAZoneIsNotMistakenForASlowRelay) {
+  Start(12, 6, Site::kZone, {625'000, 250'000}, Duration::Millis(10));
+  EXPECT_LE(DeliverOften(20, 30'000), 1'170);
+}
+
 // The queue holds 20 ms. 1.0.0 needs 1.8 s.
 TEST_P(CongestionTest, ALostResponseBlocksLittleOfTheWindow) {
   cluster_.network().SetLinkJitter(Duration::Millis(10));

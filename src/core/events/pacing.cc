@@ -164,6 +164,9 @@ bool Pacing::IsCongested(const HostId& member, Duration round_trip) {
 }
 
 bool Pacing::IsMuchFaster(const HostId& member, const HostId& than) {
+  // If the responses of a zone keep their order, all its members wait in the queue of its link.
+  const SendRate* const rate = windows_.FindRate(LinkTo(than));
+  if (rate != nullptr && !rate->has_reordered() && LinkTo(member) == LinkTo(than)) return false;
   const CongestionWindow& slower = WindowOf(than);
   const CongestionWindow* const window = windows_.Find(member);
   return window != nullptr && window->IsMuchFasterThan(slower);

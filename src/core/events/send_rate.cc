@@ -24,7 +24,8 @@ constexpr size_t kOverflowMin = 3;
 Duration SendRate::Pace(Duration route) const {
   if (slowest_ <= quickest_) return Duration();
   const Duration span = std::min(route, (slowest_ - quickest_) * kRanges);
-  return std::min(best_pace_, span / kFragmentsMin) / (is_cautious_ ? kCautiousGain : kGain);
+  const int64_t gain = has_reordered_ || has_overflowed_ ? kCautiousGain : kGain;
+  return std::min(best_pace_, span / kFragmentsMin) / gain;
 }
 
 SendRate::Burst SendRate::OnSend(size_t fragments, Duration route, TimePoint now) {
@@ -38,7 +39,7 @@ void SendRate::OnResponse(const Burst& burst, TimePoint now) {
   const Duration round_trip = now - burst.sent;
   quickest_ = std::min(quickest_, round_trip);
   slowest_ = std::max(slowest_, round_trip);
-  is_cautious_ |= burst.sent < newest_answered_;
+  has_reordered_ |= burst.sent < newest_answered_;
   newest_answered_ = std::max(newest_answered_, burst.sent);
   delivered_ += static_cast<int64_t>(burst.fragments);
   // A burst can be older than this object.
@@ -48,7 +49,7 @@ void SendRate::OnResponse(const Burst& burst, TimePoint now) {
 
 void SendRate::OnResponseMissed(const Burst& burst, size_t received) {
   const size_t lost = burst.fragments - std::min(received, burst.fragments);
-  is_cautious_ |= lost >= kOverflowMin && 2 * lost > burst.fragments;
+  has_overflowed_ |= lost >= kOverflowMin && 2 * lost > burst.fragments;
 }
 
 }  // namespace muster::core::events

@@ -27,12 +27,15 @@ class SendRate {
   void OnResponse(const Burst& burst, TimePoint now);
   // The burst got no response, and a later Have has shown how many of its fragments arrived.
   void OnResponseMissed(const Burst& burst, size_t received);
+  // Whether a response has been overtaken by that of a later burst.
+  bool has_reordered() const { return has_reordered_; }
 
  private:
   TimePoint next_;
   int64_t delivered_ = 0;
   TimePoint newest_answered_;  // when that burst was sent
-  bool is_cautious_ = false;   // the link has reordered responses, or its queue has overflowed
+  bool has_reordered_ = false;
+  bool has_overflowed_ = false;
   Duration best_pace_ = Duration::Max();  // the shortest round trip per fragment delivered in it
   // Round trips:
   Duration quickest_ = Duration::Max();

@@ -65,8 +65,10 @@ TEST_F(SendRateTest, ReorderingLowersTheRate) {
   const SendRate::Burst overtaken = Send(4);
   Wait(1);
   RoundTrip(4, 80);
+  EXPECT_FALSE(rate_.has_reordered());
   Wait(40);
   rate_.OnResponse(overtaken, now_);
+  EXPECT_TRUE(rate_.has_reordered());
   EXPECT_EQ(pace_micros(), 500);
 }
 
